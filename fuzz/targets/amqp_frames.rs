@@ -4,9 +4,10 @@
 
 #![no_main]
 
+use std::collections::{BTreeMap};
+
 use amqp_model::{Limits, Message, Need, Server, Stored, TopicFacts};
 use libfuzzer_sys::fuzz_target;
-use types::SortedMap;
 
 fuzz_target!(|input: &[u8]| run(input));
 
@@ -21,7 +22,7 @@ fn run(input: &[u8]) {
     };
     let mut words = 0..;
     let new_word = Box::new(move || words.next().unwrap_or(0).to_string());
-    let (mut state, mut ends) = (SortedMap::new(), SortedMap::new());
+    let (mut state, mut ends) = (BTreeMap::new(), BTreeMap::new());
     let mut server = Server::load(limits.clone(), String::new(), new_word, &state).expect("an empty state");
     let (id, mut rest, mut bytes, mut now_ms) =
         (server.connect(String::new()), input, b"AMQP\0\x01\0\0".to_vec(), 0);
@@ -31,7 +32,7 @@ fn run(input: &[u8]) {
         (rest, now_ms) = (after, now_ms + 700);
         bytes.extend((frame.len() as u32 + 8).to_be_bytes().iter().chain(&[2, 0, 0, 0]).chain(frame));
         server.set_time(now_ms);
-        let facts = |topic: &std::sync::Arc<str>, ends: &SortedMap<_, i64>| {
+        let facts = |topic: &std::sync::Arc<str>, ends: &BTreeMap<_, i64>| {
             let partitions = vec![Some(0..ends.get(topic).copied().unwrap_or(0))];
             TopicFacts {
                 topic: topic.clone(),

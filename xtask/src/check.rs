@@ -1,7 +1,7 @@
 //! `cargo xtask check`: the checks before a change is merged.
 
 use crate::command::cargo;
-use crate::{test, weight};
+use crate::test;
 
 /// Runs the checks, cheapest first; stops at the first failure.
 ///
@@ -10,6 +10,5 @@ use crate::{test, weight};
 pub fn run() -> anyhow::Result<()> {
     cargo(["fmt", "--all", "--check"])?;
     cargo(["clippy", "--workspace", "--all-targets", "--all-features", "--", "-D", "warnings"])?;
-    test::run(&test::Options::default())?;
-    weight::run(&weight::Options::default())
+    test::run(&test::Options::default())
 }

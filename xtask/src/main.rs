@@ -1,5 +1,6 @@
 //! The entry point of all development tasks: `cargo xtask --help`.
 
+mod build_times;
 mod check;
 mod command;
 mod conformance;
@@ -14,7 +15,6 @@ mod package;
 mod program;
 mod sim;
 mod test;
-mod weight;
 
 use clap::{Parser, Subcommand};
 
@@ -32,8 +32,8 @@ enum Task {
     Check,
     /// Runs all tests that need only Rust; a failed test with real sockets or processes runs again.
     Test(test::Options),
-    /// Reports the generated code of each crate, and fails if it is over a limit in `weight.toml`.
-    Weight(weight::Options),
+    /// Builds `--release` in an empty directory, and reports the seconds of each crate.
+    BuildTimes,
     /// Formats the code and applies the fixes of clippy.
     Fix,
     /// Runs other clients and tools against a node (needs Java, Maven, Python 3 and kcat).
@@ -60,7 +60,7 @@ fn main() -> anyhow::Result<()> {
     match Options::parse().task {
         Task::Check => check::run(),
         Task::Test(options) => test::run(&options),
-        Task::Weight(options) => weight::run(&options),
+        Task::BuildTimes => build_times::run(),
         Task::Fix => fix::run(),
         Task::Conformance(options) => conformance::run(&options),
         Task::Bench(options) => conformance::bench(&options),

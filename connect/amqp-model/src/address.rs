@@ -130,7 +130,7 @@ mod tests {
         };
         let names: Vec<String> =
             (1..=6).flat_map(|length| (0..length).fold(vec![String::new()], longer)).collect();
-        let topics = types::SortedSet::from_iter(names.iter().map(|name| topic(name).unwrap()));
+        let topics = std::collections::BTreeSet::from_iter(names.iter().map(|name| topic(name).unwrap()));
         assert_eq!(topics.len(), names.len());
     }
 

@@ -1,5 +1,6 @@
 //! Reads for the views: at once where records are known to be, and with a wait at the ends of partitions.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,6 @@ use client::{AutoCreate, ClientError, ErrorCode, NodeId, Offset, PartitionIndex,
 use connector::Fault;
 use io::TaskSet;
 use tokio::time::{sleep, timeout};
-use types::{SortedMap, SortedSet};
 
 use crate::hub::Hub;
 use crate::keeping::tick_time;
@@ -56,9 +56,9 @@ pub(crate) async fn read(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
 
 /// One request at a time to each leader.
 pub(crate) async fn watch(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
-    let (fetcher, mut requests, mut asked) = (Fetcher::new(hub, topics), TaskSet::new(), SortedSet::new());
+    let (fetcher, mut requests, mut asked) = (Fetcher::new(hub, topics), TaskSet::new(), BTreeSet::new());
     loop {
-        let mut by_leader = SortedMap::<_, Vec<Place>>::new();
+        let mut by_leader = BTreeMap::<_, Vec<Place>>::new();
         for place in fetcher.hub.look(Server::watched) {
             by_leader.entry(fetcher.leader(&place)).or_default().push(place);
         }
@@ -98,7 +98,7 @@ impl Fetcher {
     }
 
     async fn find_leaders(&self, places: &[Place]) {
-        let topics = Vec::from_iter(SortedSet::from_iter(places.iter().map(|it| (*it.topic).into())));
+        let topics = Vec::from_iter(BTreeSet::from_iter(places.iter().map(|it| (*it.topic).into())));
         drop(timeout(ANSWER_TIME, self.admin.client().refresh(&topics, AutoCreate::Forbidden)).await);
     }
 

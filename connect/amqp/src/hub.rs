@@ -1,11 +1,12 @@
 //! The machine of the active server, which all tasks share. After each use, the tasks for which it has work are woken.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use amqp_model::{Commit, ConnectionId, Server};
 use io::Clock;
 use tokio::sync::{Notify, mpsc};
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 /// Clients cause most warnings, and must not fill the log.
 const NOTICES_PER_SECOND: usize = 20;
@@ -26,7 +27,7 @@ pub(crate) struct Hub {
 
 struct State {
     server: Server,
-    writers: SortedMap<ConnectionId, Arc<Notify>>,
+    writers: BTreeMap<ConnectionId, Arc<Notify>>,
     /// What the task for sendings has been told.
     told: Option<bool>,
     /// A second, and its notices.
@@ -37,7 +38,7 @@ impl Hub {
     /// Also returns the commits, of which one runs at a time.
     pub(crate) fn new(server: Server, cluster_id: String) -> (Arc<Self>, mpsc::UnboundedReceiver<Commit>) {
         let (commits, queue) = mpsc::unbounded_channel();
-        let state = Mutex::new(State { server, writers: SortedMap::new(), told: None, noticed: (0, 0) });
+        let state = Mutex::new(State { server, writers: BTreeMap::new(), told: None, noticed: (0, 0) });
         let [sendings, reads, committed, busy] = [(); 4].map(|()| Notify::new());
         (Arc::new(Self { cluster_id, state, commits, sendings, reads, committed, busy }), queue)
     }

@@ -1,6 +1,6 @@
 //! The regular work of the active server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +9,6 @@ use client::admin::OffsetToCommit;
 use client::{AutoCreate, ErrorCode, Offset, PartitionIndex, TopicName, TopicPartition};
 use connector::Fault;
 use tokio::time::{Instant, sleep, timeout};
-use types::{SortedMap, SortedSet};
 
 use crate::hub::Hub;
 use crate::topics::Topics;
@@ -51,14 +50,14 @@ pub(crate) struct Keeper {
     hub: Arc<Hub>,
     topics: Arc<Topics>,
     /// Topics that were missing in the last round. One broker alone may only be behind.
-    missing: SortedSet<TopicName>,
+    missing: BTreeSet<TopicName>,
     /// The offsets of groups, and when they were committed.
-    shown: SortedMap<String, (Vec<i64>, Instant)>,
+    shown: BTreeMap<String, (Vec<i64>, Instant)>,
 }
 
 impl Keeper {
     pub(crate) fn new(hub: Arc<Hub>, topics: Arc<Topics>) -> Self {
-        Self { hub, topics, missing: SortedSet::new(), shown: SortedMap::new() }
+        Self { hub, topics, missing: BTreeSet::new(), shown: BTreeMap::new() }
     }
 
     pub(crate) async fn run(mut self) -> Fault {

@@ -1,5 +1,6 @@
 //! The time in which a server is the active one. Dropping it ends all its connections.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,6 @@ use connector::log::{Log, Readers, Table};
 use io::TaskSet;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use types::SortedMap;
 
 use crate::hub::Hub;
 use crate::settings::Settings;
@@ -35,7 +35,7 @@ pub(crate) struct Term {
 }
 
 #[derive(Default)]
-struct State(SortedMap<String, Vec<u8>>);
+struct State(BTreeMap<String, Vec<u8>>);
 
 impl Table for State {
     fn replay(&mut self, key: &[u8], record: &RecordView<'_>) -> Result<(), DataError> {

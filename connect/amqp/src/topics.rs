@@ -13,7 +13,6 @@ use connection::retention::{self, Deleting};
 use connector::clients::growing_factor;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep, timeout};
-use types::SortedMap;
 
 use crate::settings::Settings;
 
@@ -208,7 +207,7 @@ impl Topics {
         }
         let list = async |spec: OffsetSpec| {
             let answers = self.admin.list_offsets_by_leader(&by_leader, spec).await;
-            SortedMap::from_iter(answers.into_values().flatten().flatten().map(|(it, offset)| (it, offset.0)))
+            BTreeMap::from_iter(answers.into_values().flatten().flatten().map(|(it, offset)| (it, offset.0)))
         };
         let listed = async {
             let starts = if needs_starts { Some(list(OffsetSpec::Earliest).await) } else { None };

@@ -2,6 +2,7 @@
 //!
 //! Messages outside transactions need no fence: if a deposed server writes one, it is in its topic, as that server will say.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,6 @@ use connector::writer::producer_on;
 use io::TaskSet;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::{Instant, sleep, timeout};
-use types::SortedMap;
 
 use crate::hub::Hub;
 use crate::settings::{Settings, record_bytes_max};
@@ -103,7 +103,7 @@ pub(crate) async fn send(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
             Some(true) => {}
         }
         // Each partition is answered separately, so that none waits for one that is unavailable.
-        let (mut lanes, mut missing) = (SortedMap::<_, Vec<_>>::new(), None);
+        let (mut lanes, mut missing) = (BTreeMap::<_, Vec<_>>::new(), None);
         for sending in hub.with(Server::take_sendings) {
             let outgoing = &sending.1;
             let delivery =
@@ -286,7 +286,7 @@ async fn missing(topics: &Topics, sends: &[Outgoing]) -> Vec<TopicName> {
         .state_topic()
         .as_str()
         .into()]);
-    let names = Vec::from_iter(types::SortedSet::from_iter(names));
+    let names = Vec::from_iter(std::collections::BTreeSet::from_iter(names));
     let errors =
         topics.admin.client().refresh_topics(&names, AutoCreate::Forbidden).await.unwrap_or_default();
     let mut missing = Vec::new();

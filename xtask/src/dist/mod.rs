@@ -31,6 +31,7 @@ mod calendar;
 mod deb;
 mod kafka_commands;
 mod kafka_image;
+mod limits;
 mod oci;
 mod portable;
 mod share;
@@ -49,7 +50,7 @@ use self::kafka_image::KafkaImage;
 use self::worker::Worker;
 use crate::command::{root, target_directory};
 use crate::program::Program;
-use crate::weight::Limits;
+use limits::Limits;
 
 /// What to build.
 #[derive(Args)]

@@ -143,7 +143,7 @@ impl Message {
         let utf8 = |bytes| std::str::from_utf8(bytes).ok();
         // Nobody could be told that a schedule is refused.
         let is_property = |name: &&str| ![ENVELOPE, LEFT_OUT].contains(name) && !is_about_schedule(name);
-        let (mut headers, mut room) = (types::SortedMap::new(), HEADERS_BYTES_MAX);
+        let (mut headers, mut room) = (std::collections::BTreeMap::new(), HEADERS_BYTES_MAX);
         for (name, value) in &record.headers {
             let (Some(name), value) = (utf8(name).filter(is_property), value.as_deref()) else {
                 continue;

@@ -1,6 +1,6 @@
 //! The grammar of selectors.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::tokens::Token;
 
@@ -23,7 +23,7 @@ pub(super) enum Expression {
     /// The value, and the two ends.
     Between(Box<[Self; 3]>),
     IsNull(Box<Self>),
-    In(Box<Self>, SortedSet<String>),
+    In(Box<Self>, BTreeSet<String>),
     Like(Box<Self>, Vec<Wanted>),
 }
 

@@ -1,10 +1,8 @@
 //! Full queues, and producers without a destination of their own. Credit cannot hold such a producer back, so its messages wait here,
 //! and its transactions wait at their commit.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::Server;
 use super::budget::Charge;
@@ -14,7 +12,7 @@ use crate::error::Condition;
 use crate::store::{DestinationId, LinkId};
 
 /// The messages of a producer that wait, in their order. No list is empty.
-pub(super) type WaitingRoom = SortedMap<DestinationId, VecDeque<Waiting>>;
+pub(super) type WaitingRoom = BTreeMap<DestinationId, VecDeque<Waiting>>;
 
 /// A message for a full queue, or one that its producer has sent there after such a message.
 pub(super) struct Waiting {

@@ -2,9 +2,7 @@
 //!
 //! Other acknowledgements are stored with the next commit, within a fifth of a second. Until then, a crash repeats their messages, marked.
 
-use std::collections::VecDeque;
-
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::Server;
 use super::parts::{ConnectionId, Outcome, Outgoing, Settlement, Ticket, Unit, rolled_back};
@@ -42,10 +40,10 @@ pub(super) struct Commits {
     /// For the next commit, before those of `changed`.
     pub(super) records: Vec<StateRecord>,
     /// Subscriptions that may have changes.
-    pub(super) changed: SortedSet<SubscriptionId>,
+    pub(super) changed: BTreeSet<SubscriptionId>,
     /// Whether somebody waits for the next commit.
     pub(super) is_urgent: bool,
-    held: SortedSet<ConnectionId>,
+    held: BTreeSet<ConnectionId>,
     running: Option<Running>,
     /// What the commits since the last successful one have written.
     positions: Vec<(SubscriptionId, usize, PositionRecord)>,
@@ -155,7 +153,7 @@ impl Server {
 
     fn take_records(&mut self) -> Vec<StateRecord> {
         // Of several records with one key, the last one counts.
-        let mut records = SortedMap::new();
+        let mut records = BTreeMap::new();
         records.extend(std::mem::take(&mut self.commits.records));
         for id in std::mem::take(&mut self.commits.changed) {
             let partitions = self

@@ -1,9 +1,8 @@
 //! Messages on their way to consumers. Consumers take turns, and a group stays with one of them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::Server;
 use super::parts::{Channel, Connection, ConnectionId, LinkFlow, OUTPUT_BYTES_MAX, Partial};
@@ -35,9 +34,9 @@ pub(super) struct Consumer {
     pub(super) drain: Option<(i64, u64)>,
     pub(super) unsettled: usize,
     /// The messages that it has called undeliverable here.
-    pub(super) refused: SortedSet<(usize, i64)>,
+    pub(super) refused: BTreeSet<(usize, i64)>,
     /// The messages that it has released.
-    pub(super) released: SortedSet<(usize, i64)>,
+    pub(super) released: BTreeSet<(usize, i64)>,
     /// Whether it has settled a message in a transaction.
     pub(super) is_transacted: bool,
     /// A message in its last delivery, and until when no other one follows it. So a bad message takes no good one of its batch to the dead letters.
@@ -55,8 +54,8 @@ impl Consumer {
             credit: 0,
             drain: None,
             unsettled: 0,
-            refused: SortedSet::new(),
-            released: SortedSet::new(),
+            refused: BTreeSet::new(),
+            released: BTreeSet::new(),
             is_transacted: false,
             trial: None,
         }
@@ -72,7 +71,7 @@ impl Consumer {
     }
 
     /// Whether it can take a message now.
-    fn is_ready(&self, connections: &mut SortedMap<ConnectionId, Box<Connection>>) -> bool {
+    fn is_ready(&self, connections: &mut BTreeMap<ConnectionId, Box<Connection>>) -> bool {
         self.credit > 0
             && self.unsettled < UNSETTLED_MAX
             && self.trial.is_none()
@@ -80,7 +79,7 @@ impl Consumer {
     }
 
     /// Whether its session can take a frame now.
-    fn has_room(&self, connections: &mut SortedMap<ConnectionId, Box<Connection>>) -> bool {
+    fn has_room(&self, connections: &mut BTreeMap<ConnectionId, Box<Connection>>) -> bool {
         let Some(connection) = connections.get_mut(&self.channel.connection) else { return false };
         connection.is_congested |= connection.output.len() >= OUTPUT_BYTES_MAX;
         let session = connection.sessions.get(&self.channel.number);
@@ -287,8 +286,8 @@ fn choose(
     view: &mut View,
     span: Span,
     group: Option<(u64, bool)>,
-    consumers: &SortedMap<LinkId, Consumer>,
-    connections: &mut SortedMap<ConnectionId, Box<Connection>>,
+    consumers: &BTreeMap<LinkId, Consumer>,
+    connections: &mut BTreeMap<ConnectionId, Box<Connection>>,
 ) -> Turn {
     let owner = view.groups.owner(group);
     let is_unwanted = |link: &LinkId| consumers[link].refused.contains(&(span.partition, span.start));

@@ -1,7 +1,8 @@
 //! The state of a predecessor.
 
+use std::collections::BTreeMap;
+
 use serde::de::DeserializeOwned;
-use types::SortedMap;
 
 use super::{Limits, Server};
 use crate::store::records::{Definition, Key};
@@ -16,7 +17,7 @@ impl Server {
         limits: Limits,
         cluster_id: String,
         new_word: Box<dyn FnMut() -> String + Send>,
-        records: &SortedMap<String, Vec<u8>>,
+        records: &BTreeMap<String, Vec<u8>>,
     ) -> Result<Self, String> {
         let mut server = Self::new(limits, cluster_id, new_word);
         let is_of = |kinds: [&'static str; 2]| {

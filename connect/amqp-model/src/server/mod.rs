@@ -40,9 +40,8 @@ mod tests;
 mod transactions;
 mod upkeep;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 pub use commits::Commit;
 pub use destinations::TopicFacts;
@@ -85,26 +84,26 @@ pub struct Server {
     is_paused: bool,
     is_stopping: bool,
     outages: Outages,
-    connections: SortedMap<ConnectionId, Box<parts::Connection>>,
-    producers: SortedMap<LinkId, receiving::Producer>,
-    consumers: SortedMap<LinkId, delivering::Consumer>,
-    destinations: SortedMap<DestinationId, Box<Destination>>,
-    names: SortedMap<Arc<str>, DestinationId>,
-    subscriptions: SortedMap<SubscriptionId, Box<Subscription>>,
-    subscription_names: SortedMap<SubscriptionName, SubscriptionId>,
+    connections: BTreeMap<ConnectionId, Box<parts::Connection>>,
+    producers: BTreeMap<LinkId, receiving::Producer>,
+    consumers: BTreeMap<LinkId, delivering::Consumer>,
+    destinations: BTreeMap<DestinationId, Box<Destination>>,
+    names: BTreeMap<Arc<str>, DestinationId>,
+    subscriptions: BTreeMap<SubscriptionId, Box<Subscription>>,
+    subscription_names: BTreeMap<SubscriptionName, SubscriptionId>,
     /// Subscriptions that may be able to deliver.
-    stirred: SortedSet<SubscriptionId>,
+    stirred: BTreeSet<SubscriptionId>,
     /// Connections that have output.
-    woken: SortedSet<ConnectionId>,
+    woken: BTreeSet<ConnectionId>,
     /// Destinations that the server needs, and that are not open.
-    wanted: SortedSet<String>,
+    wanted: BTreeSet<String>,
     budget: budget::Budget,
     sendings: receiving::Sendings,
     reads: reading::Reads,
     commits: commits::Commits,
     upkeep: upkeep::Upkeep,
     notices: Vec<String>,
-    noticed: SortedSet<String>,
+    noticed: BTreeSet<String>,
 }
 
 impl Server {
@@ -119,22 +118,22 @@ impl Server {
             is_paused: false,
             is_stopping: false,
             outages: Outages::default(),
-            connections: SortedMap::new(),
-            producers: SortedMap::new(),
-            consumers: SortedMap::new(),
-            destinations: SortedMap::new(),
-            names: SortedMap::new(),
-            subscriptions: SortedMap::new(),
-            subscription_names: SortedMap::new(),
-            stirred: SortedSet::new(),
-            woken: SortedSet::new(),
-            wanted: SortedSet::new(),
+            connections: BTreeMap::new(),
+            producers: BTreeMap::new(),
+            consumers: BTreeMap::new(),
+            destinations: BTreeMap::new(),
+            names: BTreeMap::new(),
+            subscriptions: BTreeMap::new(),
+            subscription_names: BTreeMap::new(),
+            stirred: BTreeSet::new(),
+            woken: BTreeSet::new(),
+            wanted: BTreeSet::new(),
             sendings: Default::default(),
             reads: Default::default(),
             commits: Default::default(),
             upkeep: Default::default(),
             notices: Vec::new(),
-            noticed: SortedSet::new(),
+            noticed: BTreeSet::new(),
         }
     }
 

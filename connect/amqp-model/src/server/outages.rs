@@ -1,8 +1,7 @@
 //! Partitions that take no records. Only their own clients wait: producers get no credit, and commits stay out of the shared transaction.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::Server;
 use super::parts::Unit;
@@ -13,7 +12,7 @@ const POSTPONED_MS_MAX: i64 = 120_000;
 
 /// The indexes of the unavailable partitions, by topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Outages(SortedMap<Arc<str>, SortedSet<usize>>);
+pub struct Outages(BTreeMap<Arc<str>, BTreeSet<usize>>);
 
 impl Outages {
     /// Adds a partition that has no leader, or too few in-sync replicas.

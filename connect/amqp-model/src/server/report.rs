@@ -98,7 +98,7 @@ impl Server {
 
     /// All destinations but the temporary ones, by name.
     pub fn report(&self) -> Vec<DestinationReport> {
-        let mut producers = types::SortedMap::new();
+        let mut producers = std::collections::BTreeMap::new();
         for producer in self.producers.values() {
             if let Target::Fixed(id, _) = producer.target {
                 *producers.entry(id).or_insert(0) += 1;

@@ -1,6 +1,6 @@
 //! The transactions of clients (AMQP 1.0, part 4). One is only in memory until its commit, so an open one holds up no reader.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::Server;
 use super::parts::{
@@ -40,8 +40,8 @@ impl Server {
                 coordinator: ticket.link,
                 unit,
                 failure: None,
-                incomplete: SortedSet::new(),
-                full_queues: SortedSet::new(),
+                incomplete: BTreeSet::new(),
+                full_queues: BTreeSet::new(),
             },
         );
         self.answer_with(ticket, 1, &|state| {

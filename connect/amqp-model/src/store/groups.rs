@@ -2,7 +2,7 @@
 //!
 //! *Invariant:* a consumer gets no message while an earlier one of that partition is aside for it, so each group keeps its order.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use super::ranges::Ranges;
 use super::{LinkId, Span};
@@ -15,11 +15,11 @@ const GROUPS_MAX: usize = 1 << 16;
 #[derive(Default)]
 pub(crate) struct Groups {
     /// By the hash of the group.
-    owners: SortedMap<u64, LinkId>,
+    owners: BTreeMap<u64, LinkId>,
     /// For groups that are not in `owners`. A bucket stays with its consumer when one of its groups ends, because others may be open.
-    buckets: SortedMap<u16, LinkId>,
+    buckets: BTreeMap<u16, LinkId>,
     /// By consumer and partition. None is empty.
-    aside: SortedMap<(LinkId, usize), Ranges>,
+    aside: BTreeMap<(LinkId, usize), Ranges>,
 }
 
 impl Groups {

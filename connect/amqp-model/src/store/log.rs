@@ -1,8 +1,7 @@
 //! A destination, and the part of its partitions that is in memory.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::records::DestinationRecord;
 use super::{LinkId, SubscriptionId};
@@ -22,7 +21,7 @@ pub(crate) struct Destination {
     pub(crate) logs: Vec<Log>,
     pub(crate) queue: Option<SubscriptionId>,
     /// With the queue.
-    pub(crate) subscriptions: SortedSet<SubscriptionId>,
+    pub(crate) subscriptions: BTreeSet<SubscriptionId>,
     /// The sends that were given to the brokers, and those that they have answered.
     pub(crate) sent: u64,
     pub(crate) answered: u64,
@@ -54,10 +53,10 @@ pub(crate) struct Log {
     /// The log reaches at least so far.
     pub(crate) end: i64,
     /// By their first offsets.
-    pub(crate) slots: SortedMap<i64, Slot>,
+    pub(crate) slots: BTreeMap<i64, Slot>,
     pub(crate) weight: usize,
     /// The offsets from which reads are waiting or under way.
-    pub(crate) asked: SortedSet<i64>,
+    pub(crate) asked: BTreeSet<i64>,
     /// The offset at which a view waits for a record that the brokers do not have yet.
     pub(crate) watched: Option<i64>,
     /// Whether a read from there has brought nothing, because a transaction is open or a broker is away.

@@ -1,8 +1,7 @@
 //! What a subscription has done with the messages of one partition.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-
-use types::{SortedMap, SortedSet};
 
 use super::ranges::Ranges;
 use super::records::{PAGE_OFFSETS, PageRecord, PositionRecord};
@@ -18,15 +17,15 @@ pub(crate) struct Progress {
     pub(crate) taken: Ranges,
     /// A consumer may have seen these, but nothing says that they have failed there.
     marked: Ranges,
-    failures: SortedMap<i64, u32>,
+    failures: BTreeMap<i64, u32>,
     /// Messages that a view has read, by a time at which they have expired.
-    expiring: SortedMap<i64, Ranges>,
+    expiring: BTreeMap<i64, Ranges>,
     /// A successor marks the open messages before this offset.
     bound: i64,
     /// What the last commit has stored; its bound is never above the present one.
     pub(crate) stored: PositionRecord,
-    changed_pages: SortedSet<i64>,
-    stored_pages: SortedSet<i64>,
+    changed_pages: BTreeSet<i64>,
+    stored_pages: BTreeSet<i64>,
     /// What the last commit that has begun stores.
     written: Option<PositionRecord>,
 }

@@ -1,13 +1,12 @@
 //! A set of offsets.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
-
-use types::SortedMap;
 
 /// The start of each range by its end. No two ranges touch.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ranges {
-    starts: SortedMap<i64, i64>,
+    starts: BTreeMap<i64, i64>,
     count: i64,
 }
 

@@ -3,11 +3,9 @@
 //! *Invariant:* each open message that the selector wants is unread, in the window, delayed, parked, aside for its group, or taken.
 
 use std::cmp::Reverse;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::groups::Groups;
 use super::ranges::Ranges;
@@ -41,11 +39,11 @@ pub(crate) struct View {
     pub(crate) consumers: VecDeque<LinkId>,
     pub(crate) groups: Groups,
     /// The next messages. Some may have been taken through another view since.
-    pub(crate) window: SortedMap<Rank, Candidate>,
+    pub(crate) window: BTreeMap<Rank, Candidate>,
     window_weight: usize,
     unread: Vec<Ranges>,
     /// By due time.
-    delayed: SortedMap<(i64, usize, i64), i64>,
+    delayed: BTreeMap<(i64, usize, i64), i64>,
     last_delayed: Option<(i64, Span)>,
     /// What all present consumers have refused.
     pub(crate) parked: Vec<Span>,

@@ -69,7 +69,6 @@ pub(crate) fn print(is_long: bool) -> std::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use types::ColdSort;
 
     use super::*;
 
@@ -78,8 +77,8 @@ mod tests {
         let command = CommandLine::command();
         let mut all = Vec::from_iter(command.get_subcommands().map(clap::Command::get_name));
         let mut grouped = GROUPS.map(|(_, names)| names).concat();
-        all.cold_sort();
-        grouped.cold_sort();
+        all.sort();
+        grouped.sort();
         assert_eq!(grouped, all);
     }
 }

@@ -10,7 +10,6 @@ use commands::config::value;
 use config::{BITNAMI_CLIENT_AUTH, CLUSTER_ID_VARIABLES, ConfigError, Properties, key_of_variable};
 use terminal::config_providers;
 use terminal::settings_error::{Origin, SettingsError};
-use types::ColdCollect;
 
 use crate::start_arguments::StartArguments;
 
@@ -57,7 +56,7 @@ impl WrittenSettings {
         arguments: &StartArguments,
         environment: impl Iterator<Item = (OsString, OsString)>,
     ) -> Result<Self, SettingsError> {
-        let environment: BTreeMap<OsString, OsString> = environment.cold_collect();
+        let environment: BTreeMap<OsString, OsString> = environment.collect();
         let named = |variable: &str| {
             let path = environment.get(OsStr::new(variable)).filter(|path| !path.is_empty());
             path.filter(|_| arguments.config.is_none()).map(PathBuf::from)

@@ -7,7 +7,7 @@ use clap::Args;
 use client::admin::Admin;
 use terminal::failure::Failure;
 use terminal::output::words;
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use crate::caller::Caller;
 use crate::moves::look::{Look, without};
@@ -129,8 +129,7 @@ async fn undo(
         back.ok_or_else(|| refusal("no moves in this cluster are known here that could be undone"))?;
     back.cordons.retain(|node, _| look.reports.contains_key(node));
     let mut cancelled = stop::under_way(look);
-    let moves: BTreeMap<_, _> =
-        back.moves.iter().map(|it| (it.partition.clone(), it.from.clone())).cold_collect();
+    let moves: BTreeMap<_, _> = back.moves.iter().map(|it| (it.partition.clone(), it.from.clone())).collect();
     cancelled.moves.retain(|it| moves.get(&it.partition).is_some_and(|to| same(to, &it.to)));
     cancelled
         .shifts
@@ -148,7 +147,7 @@ async fn undo(
         &after_cancel
     };
     let load = look.load(admin).await?;
-    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).cold_collect();
+    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).collect();
     back.moves.retain_mut(|it| {
         let Some(now) = now.get(&it.partition) else { return false };
         // A cancelled move may leave its replicas in another order.
@@ -157,7 +156,7 @@ async fn undo(
         is_as_left && it.from != it.to
     });
     let places: BTreeMap<_, _> =
-        look.logs().map(|(node, at, log)| ((node, &log.partition, &at.path), log.bytes)).cold_collect();
+        look.logs().map(|(node, at, log)| ((node, &log.partition, &at.path), log.bytes)).collect();
     back.shifts.retain_mut(|it| {
         let bytes = places.get(&(it.node, &it.partition, &it.from)).copied();
         it.bytes = bytes.unwrap_or(0);
@@ -171,12 +170,12 @@ async fn undo(
 /// note of the last moves then stays, so that the whole undo can be repeated.
 async fn expect_way_back(admin: &Admin, look: &Look, back: &Work) -> Result<(), Failure> {
     let load = look.load(admin).await?;
-    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).cold_collect();
+    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).collect();
     let arrived = Vec::from_iter(back.moves.iter().filter(|it| {
         !look.reassignments.contains_key(&it.partition)
             && now.get(&it.partition).is_some_and(|now| same(&now.replicas, &it.from))
     }));
-    let targets = arrived.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
+    let targets = arrived.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).collect();
     if let Some(error) = tiering::refused_moves(admin, &targets).await?.into_values().find_map(Result::err) {
         return Err(refusal(format!(
             "nothing is moved back ({error}): give that broker the settings of the store, and run the command again"

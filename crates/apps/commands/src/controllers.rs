@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::admin::{Admin, NodeDescription, QuorumDescription, QuorumReplica};
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 use waits::FactValue;
 
 use super::reached::{self, Reached};
@@ -48,7 +48,7 @@ pub(super) async fn tried(admin: &Admin, brokers: &[NodeDescription]) -> Vec<Tri
     for broker in brokers {
         let Ok(report) = admin.why_node(broker.id).await else { continue };
         let facts = report.facts.into_iter().filter(|fact| fact.name == FACT);
-        known = facts.flat_map(|fact| named(&fact.value)).cold_collect();
+        known = facts.flat_map(|fact| named(&fact.value)).collect();
         if !known.is_empty() {
             break;
         }

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use clap_complete::{ArgValueCandidates, CompletionCandidate};
 use config::{KeyFamily, KnownKey};
-use types::ColdCollect;
 
 use crate::ctx::contexts::Contexts;
 
@@ -36,7 +35,7 @@ pub fn words(known: &'static [&'static str], behind: &'static str) -> ArgValueCa
 
 /// Some names are keys of brokers and of topics.
 pub(crate) fn known_keys(is_meant: impl Fn(&KnownKey) -> bool, behind: &str) -> Vec<CompletionCandidate> {
-    let names: BTreeSet<&'static str> = KnownKey::all().filter(is_meant).map(|key| key.name()).cold_collect();
+    let names: BTreeSet<&'static str> = KnownKey::all().filter(is_meant).map(|key| key.name()).collect();
     followed(names, behind)
 }
 

@@ -11,7 +11,7 @@ use client::producer::Codec;
 use client::{AutoCreate, ClientError};
 use record_formats::for_each_record;
 use terminal::failure::{Failure, FailureClass};
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 /// The memory for records that are read ahead: a small batch may be huge after decompression.
 pub(crate) const KEPT_BYTES_MAX: usize = 16 << 20;
@@ -72,7 +72,7 @@ async fn offset(
     level: IsolationLevel,
 ) -> Result<i64, ClientError> {
     let listed = admin
-        .list_offsets(&once((partition.clone(), spec)).cold_collect(), level)
+        .list_offsets(&once((partition.clone(), spec)).collect(), level)
         .await?
         .into_values()
         .next()

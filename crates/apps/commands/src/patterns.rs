@@ -2,7 +2,6 @@
 
 use client::admin::Admin;
 use terminal::failure::Failure;
-use types::ColdSort;
 
 /// Whether a name is a pattern. Names of topics cannot contain these characters.
 pub(crate) fn is_pattern(name: &str) -> bool {
@@ -33,7 +32,7 @@ pub(crate) async fn resolve(
             is_met = true;
             add(&mut resolved, &topic.name);
         }
-        resolved[before..].cold_sort();
+        resolved[before..].sort();
         if !is_met {
             return Err(Failure::not_found("topic", format!("no topic matches {name}")));
         }

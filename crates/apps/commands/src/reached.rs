@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::admin::{Admin, ClusterDescription, FencedBrokers, NodeDescription};
 use client::{ClientConfig, ClientError, NetworkClient};
 use io::TaskSet;
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 /// A running broker accepts a connection sooner.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -42,7 +42,7 @@ pub(super) async fn brokers(admin: &Admin, cluster: &ClusterDescription) -> BTre
             (id, found)
         });
     }
-    asked.join_all().await.into_iter().cold_collect()
+    asked.join_all().await.into_iter().collect()
 }
 
 /// What answers at these addresses of controllers. Their listeners may have another protocol than those for clients; whatever it
@@ -62,7 +62,7 @@ pub(super) async fn controllers(addresses: &BTreeMap<NodeId, String>) -> BTreeMa
             (id, found)
         });
     }
-    asked.join_all().await.into_iter().cold_collect()
+    asked.join_all().await.into_iter().collect()
 }
 
 /// The state of a broker in a word.

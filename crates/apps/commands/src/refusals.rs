@@ -11,7 +11,7 @@ use client::admin::{
 use client::producer::Acks;
 use record_formats::sending::TopicRules;
 use terminal::failure::{Failure, FailureClass};
-use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, REMOTE_LOG_METADATA_TOPIC};
+use types::{ErrorCode, NodeId, PartitionIndex, REMOTE_LOG_METADATA_TOPIC};
 
 use crate::connect::with_short_timeouts;
 use crate::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
@@ -51,7 +51,7 @@ pub(crate) async fn tiered_among(admin: &Admin, names: &[String]) -> BTreeSet<St
     }
     let mut values = admin.topic_config_values(names, "remote.storage.enable").await.unwrap_or_default();
     values.retain(|name, value| balance::is_tiered(name, value));
-    values.into_keys().cold_collect()
+    values.into_keys().collect()
 }
 
 /// Describes the topics in which DeleteRecords is allowed, and has the expected errors for the others.

@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{Admin, PartitionDescription, TopicDescription, TopicPages};
 use tokio::time::timeout;
 use types::measures::ReplicaCounts;
-use types::{ColdCollect, NodeId, PartitionIndex, TopicPartition};
+use types::{NodeId, PartitionIndex, TopicPartition};
 
 use super::connect::with_short_timeouts;
 
@@ -87,8 +87,7 @@ pub(crate) async fn of_cluster(admin: &Admin) -> Result<Vec<TopicReplicas>, Clie
         }
     }
     if topics.iter().any(|topic| !topic.has_known_minimum) {
-        let left: BTreeSet<String> =
-            admin.list_topics().await?.into_iter().map(|topic| topic.name).cold_collect();
+        let left: BTreeSet<String> = admin.list_topics().await?.into_iter().map(|topic| topic.name).collect();
         topics.retain(|it| left.contains(&it.topic.name));
     }
     let is_any_behind = is_any_behind(topics.iter().map(|it| &it.topic));
@@ -117,7 +116,7 @@ pub(crate) async fn adding(admin: &Admin, is_any_behind: bool) -> BTreeMap<Topic
     let moves =
         timeout(REASSIGNMENTS_TIMEOUT, apart.list_reassignments(None)).await.ok().and_then(Result::ok);
     let moves = moves.unwrap_or_default().into_iter();
-    moves.map(|(partition, moving)| (partition, moving.adding.len())).cold_collect()
+    moves.map(|(partition, moving)| (partition, moving.adding.len())).collect()
 }
 
 impl TopicReplicas {
@@ -127,7 +126,7 @@ impl TopicReplicas {
         adding: &BTreeMap<TopicPartition, usize>,
     ) -> Self {
         let of_topic = adding.iter().filter(|(partition, _)| *partition.topic == *topic.name);
-        let adding = of_topic.map(|(partition, adding)| (partition.partition, *adding)).cold_collect();
+        let adding = of_topic.map(|(partition, adding)| (partition.partition, *adding)).collect();
         Self { topic, min_in_sync, has_known_minimum: true, adding }
     }
 

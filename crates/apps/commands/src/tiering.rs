@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
 use client::admin::{Admin, FencedBrokers, Outcomes};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use crate::connect::with_short_timeouts;
 use crate::refusals::{broker_setting, tiered_among};
@@ -83,7 +83,7 @@ pub(crate) async fn refused_moves(
     admin: &Admin,
     moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
 ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
-    let names: BTreeSet<String> = moves.keys().map(|it| it.topic.to_string()).cold_collect();
+    let names: BTreeSet<String> = moves.keys().map(|it| it.topic.to_string()).collect();
     let names = Vec::from_iter(names);
     let is_target = |id| moves.values().flatten().any(|to| to.contains(&id));
     let (tiering, mut refusals) = (Tiering::read(admin, &names, &is_target).await?, Outcomes::new());

@@ -6,7 +6,6 @@ use client::settings::{ClientKind, ConfigKey, Support};
 use config::Properties;
 use terminal::config_providers;
 use terminal::failure::Failure;
-use types::ColdCollect;
 
 use crate::librdkafka;
 
@@ -60,7 +59,7 @@ pub fn of_kind(properties: Properties, kind: ClientKind) -> Result<Vec<(String, 
 
 /// With the values of providers.
 fn resolved(mut properties: Properties) -> Result<Vec<(String, String)>, String> {
-    config_providers::resolve(&mut properties, &std::env::vars_os().cold_collect())
+    config_providers::resolve(&mut properties, &std::env::vars_os().collect())
         .map_err(|error| error.to_string())?;
     Ok(properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use client::ClientError;
 use client::admin::{Admin, ProducerDescription, TransactionsFilter};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 /// The number of partitions in a request.
 const PARTITIONS_AT_ONCE: usize = 500;
@@ -66,7 +66,7 @@ async fn known(
     admin: &Admin,
     open: &[OpenTransaction],
 ) -> Result<BTreeMap<i64, BTreeSet<TopicPartition>>, ClientError> {
-    let producer_ids: BTreeSet<i64> = open.iter().map(|it| it.producer.producer_id).cold_collect();
+    let producer_ids: BTreeSet<i64> = open.iter().map(|it| it.producer.producer_id).collect();
     let filter =
         TransactionsFilter { producer_ids: producer_ids.into_iter().collect(), ..Default::default() };
     let listed = admin.list_transactions(&filter).await?;
@@ -75,9 +75,7 @@ async fn known(
     let mut described = admin.describe_transactions(&ids).await?;
     for listing in listed {
         match described.remove(&listing.transactional_id) {
-            Some(Ok(found)) => {
-                _ = known.insert(listing.producer_id, found.partitions.into_iter().cold_collect())
-            }
+            Some(Ok(found)) => _ = known.insert(listing.producer_id, found.partitions.into_iter().collect()),
             // It has ended since it was listed.
             None | Some(Err(ClientError::Topic { code: ErrorCode::TransactionalIdNotFound, .. })) => {}
             Some(Err(error)) => return Err(error),

@@ -13,7 +13,6 @@ use io::{BoxFuture, TaskSet};
 use net::tls::ServerTls;
 use terminal::failure::Failure;
 use tokio::time::{sleep, timeout};
-use types::ColdSort;
 use web::client::{Client, Full, HttpAddress, ProxySettings, Reach, Request};
 
 /// The kind of a schema registry.
@@ -67,7 +66,7 @@ impl Survey {
         let (cluster_id, lists) = admin.exchange_services(&ServiceList::default()).await?;
         let mut listed = Vec::from_iter(lists.into_iter().flat_map(|list| list.services));
         // Services on the loopback interfaces of several machines have one URL.
-        listed.cold_sort_by_key(|it| (it.instance.clone(), it.silent_ms));
+        listed.sort_by_key(|it| (it.instance.clone(), it.silent_ms));
         listed.dedup_by(|later, first| later.instance == first.instance);
         let alive = Vec::from_iter(listed.iter().filter(|it| is_alive(it)).map(|it| it.url.clone()));
         listed.retain(|it| is_alive(it) || !alive.contains(&it.url));
@@ -79,9 +78,8 @@ impl Survey {
         while let Some(surveyed) = probes.join_next().await {
             services.extend(surveyed.ok());
         }
-        services.cold_sort_by_key(|Surveyed { listed: it, .. }| {
-            (it.kind.clone(), it.group.clone(), it.url.clone())
-        });
+        services
+            .sort_by_key(|Surveyed { listed: it, .. }| (it.kind.clone(), it.group.clone(), it.url.clone()));
         Ok(Self { cluster_id, services })
     }
 

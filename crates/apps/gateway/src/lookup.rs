@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::admin::{Admin, OffsetSpec, PartitionDescription, TopicDescription};
 use client::consumer::IsolationLevel;
-use types::{ColdCollect, LeaderEpoch, Offset, TopicPartition};
+use types::{LeaderEpoch, Offset, TopicPartition};
 
 use crate::call::Call;
 use crate::error::{ApiError, Code, Result, only};
@@ -58,7 +58,7 @@ pub(crate) async fn offsets(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> Result<BTreeMap<TopicPartition, (Offset, LeaderEpoch)>> {
-    let queries = partitions.iter().map(|partition| (partition.clone(), spec)).cold_collect();
+    let queries = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
     let mut listed = admin.list_offsets(&queries, isolation).await?;
     let mut offsets = BTreeMap::new();
     for partition in queries.into_keys() {

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 pub use internal_records::decimal;
 pub(crate) use record_formats::kafka::java::without_empty_end;
-use types::{ColdCollect, ErrorCode, Uuid};
+use types::{ErrorCode, Uuid};
 
 use crate::exception::{Exception, NUMBER_FORMAT, Outcome, illegal};
 
@@ -72,7 +72,7 @@ pub(crate) fn check_topic_name(name: &str) -> Outcome {
 /// The items that occur more than once.
 pub(crate) fn duplicates<T: Ord + Copy>(items: impl IntoIterator<Item = T>) -> BTreeSet<T> {
     let mut seen = BTreeSet::new();
-    items.into_iter().filter(|item| !seen.insert(*item)).cold_collect()
+    items.into_iter().filter(|item| !seen.insert(*item)).collect()
 }
 
 #[cfg(test)]

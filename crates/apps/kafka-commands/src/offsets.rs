@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use client::admin::{Admin, OffsetSpec, OffsetToCommit};
 use client::consumer::IsolationLevel;
 use io::Clock;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use crate::exception::{Exception, Outcome, Stop, all};
 use crate::print::joined;
@@ -37,10 +37,10 @@ pub(crate) async fn listed(
     partitions: impl Iterator<Item = &TopicPartition>,
     spec: OffsetSpec,
 ) -> Outcome<Offsets> {
-    let queries = partitions.map(|partition| (partition.clone(), spec)).cold_collect();
+    let queries = partitions.map(|partition| (partition.clone(), spec)).collect();
     let found = async { all(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?) };
     let found = found.await.map_err(Stop::unchecked)?;
-    Ok(found.into_iter().filter_map(|(partition, it)| Some((partition, it.offset?.0))).cold_collect())
+    Ok(found.into_iter().filter_map(|(partition, it)| Some((partition, it.offset?.0))).collect())
 }
 
 /// Commits offsets for a group without members.
@@ -50,8 +50,7 @@ pub(crate) async fn commit(admin: &Admin, group: &str, offsets: &Offsets) -> Out
         leader_epoch: None,
         metadata: String::new(),
     };
-    let commits =
-        offsets.iter().map(|(partition, offset)| (partition.clone(), to_commit(offset))).cold_collect();
+    let commits = offsets.iter().map(|(partition, offset)| (partition.clone(), to_commit(offset))).collect();
     let mut refused = admin.alter_group_offsets(group, &commits).await?;
     refused.retain(|_, outcome| outcome.is_err());
     let message = format!(

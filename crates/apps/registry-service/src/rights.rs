@@ -3,6 +3,7 @@
 //! Only the table knows which subjects a request touches, and a route cannot wait while it reads the table. So an unknown right
 //! counts as denied and is noted. The service then asks the brokers, discards the result, and runs the route again.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use client::admin::acls::AclOperation;
 use connection::logins::Login;
 use registry::{Content, Registry, RegistryError, Subject};
 use tokio::time::Instant;
-use types::{Mutex, SortedMap, SortedSet};
+use types::Mutex;
 
 use crate::error::Error;
 
@@ -25,7 +26,7 @@ const NAMES_PER_REQUEST: usize = 1000;
 const CLUSTER: &str = "";
 
 /// For each topic, a bit for each allowed operation.
-type Operations = SortedMap<String, u32>;
+type Operations = BTreeMap<String, u32>;
 
 /// The rights of one request.
 pub(crate) struct Rights {
@@ -38,7 +39,7 @@ pub(crate) struct Rights {
 #[derive(Default)]
 struct Asked {
     known: Operations,
-    unknown: SortedSet<String>,
+    unknown: BTreeSet<String>,
 }
 
 #[derive(Default)]

@@ -4,10 +4,11 @@
 //! logger inherits its level from the next shorter name, and finally from `root`. A level that the start set for a module
 //! (`info,net=debug`) applies until its logger is set.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use config::{LogLevel, Loggers, ROOT_LOGGER};
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 /// Each logger, and the modules that it controls, which [`current_names`] completes. Loggers without modules exist only to be inherited from.
 const LOGGERS: LoggerTable = &[
@@ -87,7 +88,7 @@ pub struct LogFilter {
     refilter: Refilter,
     loggers: LoggerTable,
     /// The loggers whose level was set since then.
-    own: Mutex<SortedMap<String, LogLevel>>,
+    own: Mutex<BTreeMap<String, LogLevel>>,
 }
 
 impl LogFilter {
@@ -103,7 +104,7 @@ impl LogFilter {
 
     /// The effective level of a logger: its own level, or that of the next shorter name with one; otherwise the start's level for
     /// its first module; otherwise that of `root`.
-    fn effective(&self, own: &SortedMap<String, LogLevel>, name: &str) -> LogLevel {
+    fn effective(&self, own: &BTreeMap<String, LogLevel>, name: &str) -> LogLevel {
         let above = std::iter::successors(Some(name), |name| Some(name.rsplit_once('.')?.0));
         let inherited = above.filter(|name| *name != ROOT_LOGGER).find_map(|name| own.get(name).copied());
         let at_start = || {
@@ -118,7 +119,7 @@ impl LogFilter {
     }
 
     /// The filter of the start, overridden by the levels of the loggers.
-    fn filter(&self, own: &SortedMap<String, LogLevel>) -> String {
+    fn filter(&self, own: &BTreeMap<String, LogLevel>) -> String {
         let root = self.effective(own, ROOT_LOGGER);
         let mut filter = format!("{},{}", self.start, directive(root));
         for (name, parts) in self.loggers {
@@ -130,7 +131,7 @@ impl LogFilter {
 }
 
 impl Loggers for LogFilter {
-    fn levels(&self) -> SortedMap<String, LogLevel> {
+    fn levels(&self) -> BTreeMap<String, LogLevel> {
         let own = self.own.lock();
         let names = self.loggers.iter().map(|(name, _)| *name).chain([ROOT_LOGGER]);
         names.map(|name| (name.to_owned(), self.effective(&own, name))).collect()
@@ -323,7 +324,7 @@ mod tests {
     }
 
     /// The source files of each crate, by its name in the log.
-    fn sources() -> SortedMap<String, PathBuf> {
+    fn sources() -> BTreeMap<String, PathBuf> {
         let entries = |directory: PathBuf| std::fs::read_dir(directory).into_iter().flatten().flatten();
         let folders = entries(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."));
         let crates = folders.flat_map(|folder| entries(folder.path()));

@@ -8,7 +8,7 @@ use io::{Blocking, BoxFuture};
 use percent_encoding::percent_decode_str;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 use web_api::header::{self, HeaderName};
 use web_api::{Method, Refusal, Request, Response, Service, StatusCode};
 
@@ -165,7 +165,7 @@ fn bearer(console: &Console, request: &Request, audited: &mut Audited) -> Option
     if !is_right {
         audited.login(None, Some("this is not the token"));
     }
-    is_right.then(|| Arc::new(Session::new(login::with_token(console).cold_collect())))
+    is_right.then(|| Arc::new(Session::new(login::with_token(console).collect())))
 }
 
 /// The response for a path below `/clusters/`; `None` if there is no such page.

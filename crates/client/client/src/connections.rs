@@ -1,5 +1,6 @@
 //! The connections of a client: one to each broker, opened on first use.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, MutexGuard, Weak};
 use std::time::Duration;
@@ -7,7 +8,7 @@ use std::time::Duration;
 use io::TaskSet;
 use net::client::ExpectedBroker;
 use tokio::time::{Instant, sleep_until};
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use crate::broker_connection::BrokerConnection;
 use crate::config::ClientConfig;
@@ -16,7 +17,7 @@ use crate::error::ClientError;
 /// The connections, by address (`host:port`).
 #[derive(Default)]
 pub(crate) struct Connections {
-    slots: Mutex<SortedMap<String, Arc<Slot>>>,
+    slots: Mutex<BTreeMap<String, Arc<Slot>>>,
 }
 
 #[derive(Default)]
@@ -103,7 +104,7 @@ impl Connections {
         self.lock().values().any(is_open)
     }
 
-    fn lock(&self) -> MutexGuard<'_, SortedMap<String, Arc<Slot>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Slot>>> {
         self.slots.lock()
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use protocol::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, LeaderEpoch, NodeId, PartitionIndex, TopicName, TopicPartition, Uuid};
+use types::{ErrorCode, LeaderEpoch, NodeId, PartitionIndex, TopicName, TopicPartition, Uuid};
 
 use crate::error::error_code;
 
@@ -119,12 +119,12 @@ impl ClusterMetadata {
             .brokers
             .iter()
             .filter_map(|broker| Some((broker.node_id, broker.rack.clone()?)))
-            .cold_collect();
+            .collect();
         self.nodes = response
             .brokers
             .into_iter()
             .map(|broker| (NodeId(broker.node_id), address(&broker.host, broker.port)))
-            .cold_collect();
+            .collect();
         let mut errors = Vec::new();
         for topic in response.topics {
             let name: TopicName = topic.name.clone().unwrap_or_default().into();
@@ -175,7 +175,7 @@ fn topic_metadata(
     });
     let of_replicas = topic.partitions.iter().map(|partition| {
         let replicas = partition.replica_nodes.iter();
-        replicas.filter_map(|replica| racks.get(replica).cloned()).cold_collect()
+        replicas.filter_map(|replica| racks.get(replica).cloned()).collect()
     });
     let partitions = partitions.collect();
     let racks = if racks.is_empty() { Vec::new() } else { of_replicas.collect() };

@@ -12,7 +12,7 @@ use protocol::messages::metadata_response::MetadataResponse;
 use protocol::{AnyResponse, Request};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, Mutex, NodeId, TopicName, Uuid};
+use types::{ErrorCode, Mutex, NodeId, TopicName, Uuid};
 
 use crate::broker_connection::{BrokerConnection, OTHER_BROKER};
 use crate::call::{AnyCall, Call};
@@ -330,7 +330,7 @@ impl NetworkClient {
         let nodes = nodes.map(|node| (NodeId(node.broker_id), metadata::address(&node.host, node.port)));
         let mut known = self.shared.metadata.lock();
         let known = Arc::make_mut(&mut known);
-        (known.nodes, known.cluster_id) = (nodes.cold_collect(), Some(response.cluster_id));
+        (known.nodes, known.cluster_id) = (nodes.collect(), Some(response.cluster_id));
         self.shared.metadata.version.fetch_add(1, Ordering::Release);
         Ok(Some(NodeId(response.controller_id)).filter(|active| known.nodes.contains_key(active)))
     }

@@ -1,7 +1,8 @@
 //! All that a registry has, for a link between clusters. This module is no part of the library's API.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use schemas::json::Json;
-use types::{SortedMap, SortedSet};
 
 use crate::RegistryClient;
 use crate::calls::Setting;
@@ -12,7 +13,7 @@ const PAGE_VERSIONS: usize = 200;
 const BYTES_MAX: usize = 512 << 20;
 
 /// The items of `GET /schemas` by subject and number.
-type Listing = SortedMap<(String, i32), Json>;
+type Listing = BTreeMap<(String, i32), Json>;
 
 impl RegistryClient {
     /// Every version of every context as `GET /schemas` lists it, and whether it is soft deleted; by ascending id.
@@ -34,7 +35,7 @@ impl RegistryClient {
         // In this order, a version that is registered meanwhile does not look deleted.
         let all = self.listing(&format!("deleted=true{prefix}")).await?;
         let visible = self.listing(&format!("deleted=false{prefix}")).await?;
-        let listed = SortedSet::from_iter(all.keys().map(|(subject, _)| subject));
+        let listed = BTreeSet::from_iter(all.keys().map(|(subject, _)| subject));
         if let Some(missing) = subjects.iter().find(|it| !listed.contains(it)) {
             return Err(RegistryError::Malformed(format!("/schemas lacks the subject {missing}")));
         }
@@ -42,7 +43,7 @@ impl RegistryClient {
             let is_deleted = !visible.contains_key(&place);
             Ok(((number(&item, "id")?, place), (item, is_deleted)))
         });
-        Ok(by_id.collect::<Outcome<SortedMap<_, _>>>()?.into_values().collect())
+        Ok(by_id.collect::<Outcome<BTreeMap<_, _>>>()?.into_values().collect())
     }
 
     /// The config of a subject without what it inherits, or that of the registry.

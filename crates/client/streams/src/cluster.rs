@@ -7,7 +7,7 @@ use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use client::{AutoCreate, ClientError, TopicMetadata};
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, ErrorCode, Offset, TopicName, TopicPartition};
+use types::{ErrorCode, Offset, TopicName, TopicPartition};
 
 use crate::error::Fault;
 use crate::rules::bounded::PartitionOffsets;
@@ -43,8 +43,7 @@ pub(crate) async fn ends(
     topics: &[TopicName],
     level: IsolationLevel,
 ) -> Result<PartitionOffsets, ClientError> {
-    let queries =
-        partitions(admin, topics).await?.into_iter().map(|it| (it, OffsetSpec::Latest)).cold_collect();
+    let queries = partitions(admin, topics).await?.into_iter().map(|it| (it, OffsetSpec::Latest)).collect();
     let mut ends = PartitionOffsets::new();
     for (partition, listed) in admin.list_offsets(&queries, level).await? {
         ends.insert(partition, listed?.offset.ok_or(NO_OFFSET)?);
@@ -67,7 +66,7 @@ pub(crate) async fn offset(
     partition: &TopicPartition,
     spec: OffsetSpec,
 ) -> Result<Option<Offset>, ClientError> {
-    let query = [(partition.clone(), spec)].into_iter().cold_collect();
+    let query = [(partition.clone(), spec)].into_iter().collect();
     let mut listed = admin.list_offsets(&query, IsolationLevel::ReadUncommitted).await?;
     Ok(listed.remove(partition).ok_or(NO_OFFSET)??.offset)
 }

@@ -2,9 +2,8 @@
 //!
 //! Both commit without a membership in the group. The consumer does so again and again, so only the first commit of a series counts.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
-
-use types::SortedMap;
 
 /// The pause that ends a series. It is longer than usual intervals of commits and checkpoints.
 const PAUSE: Duration = Duration::from_secs(600);
@@ -14,7 +13,7 @@ const SERIES_MAX: usize = 65_536;
 
 /// The time of the latest commit of each series.
 #[derive(Debug, Default)]
-pub struct CommitSeries(SortedMap<u64, Duration>);
+pub struct CommitSeries(BTreeMap<u64, Duration>);
 
 impl CommitSeries {
     /// Takes a commit, and returns whether it is the first of a series. `fingerprint` is that of its connection, group and topic; `now`

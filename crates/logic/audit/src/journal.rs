@@ -1,6 +1,6 @@
 //! Decides which events become lines at once, which are summed, and which are dropped.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::event::{Event, Lane};
 use crate::line;
@@ -38,7 +38,7 @@ struct Repeats {
 pub struct Journal {
     outboxes: [Option<Outbox>; 2],
     /// By the JSON of their event.
-    sums: SortedMap<Box<str>, Repeats>,
+    sums: BTreeMap<Box<str>, Repeats>,
     sums_bytes: [usize; Lane::COUNT],
 }
 

@@ -1,9 +1,9 @@
 //! An event as one line of JSON, in a file or as the value of a record.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
-use types::SortedMap;
 use types::calendar::DateTime;
 
 use crate::event::Event;
@@ -96,7 +96,7 @@ pub fn escaped(text: &str) -> String {
 #[derive(Debug, Default)]
 pub struct Seen {
     /// The last sequence number of each unbroken range of lines, by its run and its first number.
-    ranges: SortedMap<(u64, u64), u64>,
+    ranges: BTreeMap<(u64, u64), u64>,
 }
 
 impl Seen {

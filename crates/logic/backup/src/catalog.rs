@@ -1,5 +1,7 @@
 //! What a catalog takes from the metadata, and what a restore takes from a catalog.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use config::{INTERNAL_TOPICS, NodeKey};
 use metadata::{
@@ -8,7 +10,6 @@ use metadata::{
 };
 use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogSetting, CatalogTopic};
 use protocol::{DecodeError, EncodeError, Message, Reader, Writer};
-use types::SortedMap;
 
 use crate::reversal::Reversal;
 use crate::topic::restore_of;
@@ -105,7 +106,7 @@ pub fn restored_records(
 
 /// Divides records among requests to the controller. The credentials of a user stay together, because an existing user gets none.
 pub fn in_requests(records: &[MetadataRecord], records_max: usize) -> Vec<Vec<&MetadataRecord>> {
-    let (mut units, mut users) = (Vec::new(), SortedMap::<&str, Vec<_>>::new());
+    let (mut units, mut users) = (Vec::new(), BTreeMap::<&str, Vec<_>>::new());
     for record in records {
         match record {
             MetadataRecord::UserScramCredential(it) => {

@@ -1,17 +1,18 @@
 //! Whether the archive has each offset that a catalog has called saved.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::tail_index::TailPiece;
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use crate::chain::chain_of;
 use crate::route::uncovered;
 
 /// What the archive has, and what it should have. A whole chain takes the memory of one range for each leader epoch.
 #[derive(Debug, Default)]
-pub struct Coverage(SortedMap<(Uuid, i32), PartitionCoverage>);
+pub struct Coverage(BTreeMap<(Uuid, i32), PartitionCoverage>);
 
 /// The part of a [`Coverage`] for one partition.
 #[derive(Debug, Default)]
@@ -26,7 +27,7 @@ pub struct PartitionCoverage {
 }
 
 /// Offsets by leader epoch.
-type ByEpoch = SortedMap<i32, Vec<Range<i64>>>;
+type ByEpoch = BTreeMap<i32, Vec<Range<i64>>>;
 
 impl Coverage {
     /// Counts a piece that was read, unless it is of a tail.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use protocol::private_messages::tail_index::TailPiece;
 use replication::LeaderEpochs;
 use tiering::{Change, Event, Ledger, Lineage, RemoteSegment, SegmentState, Span};
-use types::{ColdSort, Offset};
+use types::Offset;
 
 /// What is restored of a partition with gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl History {
     /// The indexes of the pieces that continue the log, in their order. Each may begin before the end of the previous one.
     pub fn tail(&self, pieces: &[&TailPiece]) -> Vec<usize> {
         let mut later: Vec<usize> = (0..pieces.len()).collect();
-        later.cold_sort_by(|a, b| pieces[*b].start_offset.cmp(&pieces[*a].start_offset));
+        later.sort_by(|a, b| pieces[*b].start_offset.cmp(&pieces[*a].start_offset));
         let (mut end, mut epoch) = (self.offsets.end.0, self.epochs.latest().map(|epoch| epoch.0));
         let (mut begun, mut chain) = (Vec::new(), Vec::new());
         loop {

@@ -1,12 +1,13 @@
 //! Protects the cluster that a catalog is restored into: its records, its current ACLs, and the confidentiality of the restored topics.
 
+use std::collections::BTreeMap;
+
 use config::INTERNAL_TOPICS;
 use metadata::{
     ConfigResource, ConfigResourceType, MetadataImage, MetadataRecord, RecordError, acl_of_record, acl_record,
 };
 use protocol::private_messages::catalog::Catalog;
 use protocol::records::config_record::ConfigRecord;
-use types::SortedMap;
 
 use crate::catalog::{LITERAL_TOPIC, restored_records};
 use crate::topic::{is_same_or_copy, restore_of};
@@ -32,7 +33,7 @@ pub fn has_topics_of(image: &MetadataImage, catalog: &Catalog, counts_copies: bo
 pub fn live_acls(
     catalog: &Catalog,
     image: &MetadataImage,
-    names: &SortedMap<&str, &str>,
+    names: &BTreeMap<&str, &str>,
 ) -> Result<Vec<MetadataRecord>, RecordError> {
     let denials = restored_records(catalog, None)?.into_iter().filter_map(|record| match record {
         MetadataRecord::AccessControlEntry(acl)

@@ -2,7 +2,6 @@
 //! interval, but only a few stretches for each leader epoch, so the memory of a check does not grow with the age of the archive.
 
 use protocol::private_messages::tail_index::TailPiece;
-use types::ColdSort;
 
 use crate::history::epoch_before;
 use crate::survey::Goal;
@@ -34,7 +33,7 @@ impl<W: Clone, P: Clone> Stretch<W, P> {
     /// Joins stretches of one partition, which may come in any order and in several calls. [`Self::cut_at_forks`] has to follow.
     pub fn join(stretches: &mut Vec<Self>, goal: &Goal) {
         let order = |it: &Self| (it.piece.chain_id, it.piece.leader_epoch, it.piece.start_offset);
-        stretches.cold_sort_by(|a, b| order(a).cmp(&order(b)));
+        stretches.sort_by(|a, b| order(a).cmp(&order(b)));
         stretches.dedup_by(|next, last| {
             if !is_continued(&last.piece, &next.piece, goal) {
                 return false;

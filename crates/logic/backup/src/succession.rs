@@ -3,11 +3,13 @@
 //! A cut has the offsets of groups and the ends of partitions at one moment. A catalog gets a cut only after the records up to that moment
 //! are saved. So an application may repeat work after a restore, but skips none.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use config::StorageMode;
 use metadata::MetadataImage;
 use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogTopic, DeletedTopic};
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use crate::chain::chain_of;
 use crate::selection::Selection;
@@ -100,14 +102,14 @@ pub fn unled_partition(cut: &Catalog, led: &[Progress], selection: &Selection) -
 
 /// Lowers a cut whose records are not all saved to that of the previous catalog. An offset that is new becomes the log start.
 pub fn hold_back(cut: &mut Catalog, previous: &Catalog) {
-    let earlier: SortedMap<_, _> = previous
+    let earlier: BTreeMap<_, _> = previous
         .groups
         .iter()
         .flat_map(|group| {
             group.offsets.iter().map(move |it| ((&group.group_id, it.topic_id, it.partition), it))
         })
         .collect();
-    let topics: SortedMap<_, _> = cut.topics.drain(..).map(|it| (it.topic_id, it.partitions)).collect();
+    let topics: BTreeMap<_, _> = cut.topics.drain(..).map(|it| (it.topic_id, it.partitions)).collect();
     for group in &mut cut.groups {
         for offset in &mut group.offsets {
             let lower = earlier.get(&(&group.group_id, offset.topic_id, offset.partition));

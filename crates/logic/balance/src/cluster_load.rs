@@ -1,9 +1,11 @@
 //! The input of a plan: brokers and partitions, with the load that the brokers have reported.
 
+use std::collections::BTreeMap;
+
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage};
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
-use types::{NodeId, SortedMap, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 /// A snapshot of a cluster's brokers, partitions and load.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -145,14 +147,14 @@ impl ClusterLoad {
 
     /// Adds the load that brokers have reported. The CPU time of a broker is divided among the partitions that have this broker as their
     /// preferred leader, in proportion to their traffic.
-    pub fn add_reports(&mut self, reports: &SortedMap<NodeId, BrokerLoad>) {
-        let mut reported: SortedMap<&TopicPartition, Vec<&ReplicaLoad>> = SortedMap::new();
+    pub fn add_reports(&mut self, reports: &BTreeMap<NodeId, BrokerLoad>) {
+        let mut reported: BTreeMap<&TopicPartition, Vec<&ReplicaLoad>> = BTreeMap::new();
         for replica in reports.values().flat_map(BrokerLoad::replicas) {
             reported.entry(&replica.partition).or_default().push(replica);
         }
         let traffic =
             |partition: &Partition| partition.rates.bytes_in as f64 + partition.rates.bytes_out as f64;
-        let mut led: SortedMap<Option<NodeId>, f64> = SortedMap::new();
+        let mut led: BTreeMap<Option<NodeId>, f64> = BTreeMap::new();
         for partition in &mut self.partitions {
             let replicas = || reported.get(&partition.name).into_iter().flatten();
             partition.bytes = replicas().map(|replica| replica.bytes).max().unwrap_or(0);

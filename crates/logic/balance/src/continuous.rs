@@ -11,12 +11,13 @@
 //! | adds load during an outage | the balancer waits while a broker with replicas is down, or while other reassignments run |
 //! | oscillates | a plan aims at a load well within the threshold, and a moved partition stays in place for 10 intervals |
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use config::BalanceConfig;
 use metadata::{MetadataImage, PartitionImage};
 use types::load::BrokerLoad;
-use types::{NodeId, SortedMap, SortedSet, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 
@@ -44,9 +45,9 @@ pub struct Balancer {
     /// When the cluster became calm. A cluster is calm while no partition moves and no replica is on a broker that is down.
     calm_since: Option<Duration>,
     /// The brokers that were able to get replicas when the last plan was made.
-    planned_for: SortedSet<NodeId>,
+    planned_for: BTreeSet<NodeId>,
     /// For each partition that has moved within the last [`REST_INTERVALS`] intervals, the time at which the move began.
-    moved_at: SortedMap<TopicPartition, Duration>,
+    moved_at: BTreeMap<TopicPartition, Duration>,
 }
 
 /// The next action for the balancer's driver, the code that does the IO on the active controller.
@@ -103,7 +104,7 @@ impl Balancer {
     pub fn plan(
         &mut self,
         image: &MetadataImage,
-        reports: &SortedMap<NodeId, BrokerLoad>,
+        reports: &BTreeMap<NodeId, BrokerLoad>,
         config: &BalanceConfig,
         now: Duration,
     ) -> Option<Plan> {
@@ -144,7 +145,7 @@ impl Balancer {
     }
 
     fn take_wave(&mut self) -> Vec<Move> {
-        let mut copies: SortedMap<NodeId, usize> = SortedMap::new();
+        let mut copies: BTreeMap<NodeId, usize> = BTreeMap::new();
         let fits = |next: &mut Move| {
             let has_room = next.adding().all(|id| copies.get(&id).is_none_or(|count| *count < COPIES_MAX));
             next.adding().filter(|_| has_room).for_each(|id| *copies.entry(id).or_default() += 1);
@@ -160,7 +161,7 @@ fn is_calm(image: &MetadataImage) -> bool {
     partitions.all(|partition| !partition.is_reassigning() && !partition.replicas.iter().any(is_missed))
 }
 
-fn serving(image: &MetadataImage) -> SortedSet<NodeId> {
+fn serving(image: &MetadataImage) -> BTreeSet<NodeId> {
     let serving =
         image.cluster.brokers().filter(|broker| broker.is_active() && broker.has_uncordoned_directories());
     serving.map(|broker| broker.id).collect()

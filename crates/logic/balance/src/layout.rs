@@ -1,7 +1,9 @@
 //! The replica assignment of a cluster during planning, and the *gain* of a move: how much the move lowers the cost of the cluster,
 //! relative to the size of the move. Brokers and partitions are identified by their indexes in the [`ClusterLoad`].
 
-use types::{NodeId, SortedMap};
+use std::collections::BTreeMap;
+
+use types::NodeId;
 
 use crate::measures::{Baseline, Load, Measure};
 use crate::topic_spread::{LEADERSHIP, TopicSpread, replica_at};
@@ -49,7 +51,7 @@ impl<'a> Layout<'a> {
     /// The present layout of a cluster. The mean load is computed as if the other brokers had taken over the load of the
     /// `leaving` brokers.
     pub(crate) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
-        let places: SortedMap<NodeId, usize> =
+        let places: BTreeMap<NodeId, usize> =
             cluster.brokers.iter().map(|broker| broker.id).zip(0..).collect();
         let replicas: Vec<Vec<Option<usize>>> = (cluster.partitions.iter())
             .map(|partition| partition.replicas.iter().map(|id| places.get(id).copied()).collect())

@@ -10,8 +10,10 @@
 //!   brokers that already lead a partition, and racks in which all unfenced brokers do. Kafka differs: it skips nothing, so with 3 racks of
 //!   3 brokers, the same 3 brokers lead all 9 partitions between two shuffles.
 
+use std::collections::BTreeMap;
+
 use metadata::refusals;
-use types::{ColdSort, NodeId, SortedMap};
+use types::NodeId;
 
 /// A source of random numbers.
 pub type Random<'a> = &'a mut dyn FnMut() -> u64;
@@ -81,7 +83,7 @@ struct RoundRobin {
 
 impl RoundRobin {
     fn start_anywhere(&mut self, random: Random<'_>) {
-        self.brokers.cold_sort();
+        self.brokers.sort();
         self.offset = below(random, self.brokers.len());
     }
 
@@ -141,7 +143,7 @@ struct Racks {
 
 impl Racks {
     fn new(brokers: &[UsableBroker], random: Random<'_>) -> Self {
-        let mut by_name: SortedMap<Option<&str>, Rack> = SortedMap::new();
+        let mut by_name: BTreeMap<Option<&str>, Rack> = BTreeMap::new();
         for broker in brokers {
             let rack = by_name.entry(broker.rack.as_deref()).or_default();
             let turn = if broker.fenced { &mut rack.fenced } else { &mut rack.unfenced };
@@ -261,7 +263,7 @@ mod tests {
                 assert!(brokers.iter().all(|broker| led(broker.id) == 2), "{sizes:?}: {placed:?}");
                 let racks = |replicas: &Vec<NodeId>| {
                     let racks = replicas.iter().map(|id| &brokers[id.0 as usize].rack);
-                    racks.collect::<types::SortedSet<_>>().len()
+                    racks.collect::<std::collections::BTreeSet<_>>().len()
                 };
                 assert!(placed.iter().all(|replicas| racks(replicas) == factor as usize), "{placed:?}");
             }

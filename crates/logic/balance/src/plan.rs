@@ -1,6 +1,8 @@
 //! Computes plans: lists of moves that even out the load or drain brokers.
 
-use types::{ColdSort, NodeId, SortedMap, TopicPartition};
+use std::collections::BTreeMap;
+
+use types::{NodeId, TopicPartition};
 
 use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
@@ -24,7 +26,7 @@ pub struct Plan {
     /// The partitions that do not move, but whose preferred leader has to be elected, because another broker leads them.
     pub elections: Vec<TopicPartition>,
     /// The load of each broker before and after the moves and elections.
-    pub loads: SortedMap<NodeId, (Load, Load)>,
+    pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
     /// The largest distance of a broker's load from the mean before the moves: 0.3 is 30 % above or below the mean. Only distances that the
@@ -90,7 +92,7 @@ impl Plan {
             (to != *from).then(|| Move { partition: partition.name.clone(), from: from.clone(), to, bytes })
         });
         let mut moves: Vec<Move> = changed.collect();
-        moves.cold_sort_by(|a, b| a.partition.cmp(&b.partition));
+        moves.sort_by(|a, b| a.partition.cmp(&b.partition));
         let mut plan = Self { moves, mends_racks, ..Self::default() };
         for ((broker, place), before) in brokers.iter().zip(&layout.brokers).zip(before) {
             plan.loads.insert(broker.id, (*before, place.load));
@@ -145,8 +147,7 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
     let mut movable: Vec<usize> = (0..cluster.partitions.len()).filter(may_move).collect();
     // The partitions are sorted by partition index and then by topic. This order gives a new broker some partitions of every topic, instead
     // of all partitions of a few topics.
-    movable
-        .cold_sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
+    movable.sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
     let mut mends_racks = false;
     for (round, gain_min) in GAINS.into_iter().enumerate() {
         loop {
@@ -182,12 +183,12 @@ pub fn drain(cluster: &ClusterLoad, leaving: &[NodeId]) -> Result<Plan, Vec<(Top
     let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();
     let is_concerned = |at: &usize| cluster.partitions[*at].replicas.iter().any(|id| leaving.contains(id));
     let mut concerned: Vec<usize> = (0..cluster.partitions.len()).filter(is_concerned).collect();
-    concerned.cold_sort_by_key(|at| std::cmp::Reverse(cluster.partitions[*at].bytes));
+    concerned.sort_by_key(|at| std::cmp::Reverse(cluster.partitions[*at].bytes));
     let obstacle =
         |at: &usize| Some((cluster.partitions[*at].name.clone(), leave(&mut layout, *at, leaving).err()?));
     let mut obstacles: Vec<_> = concerned.iter().filter_map(obstacle).collect();
     if !obstacles.is_empty() {
-        obstacles.cold_sort();
+        obstacles.sort();
         return Err(obstacles);
     }
     let had_leader_there = |at: &&usize| leaving.contains(&cluster.partitions[**at].replicas[0]);

@@ -1,7 +1,9 @@
 //! Tests of plans, for random loads and for small fixed clusters.
 
+use std::collections::BTreeSet;
+
 use types::load::Rates;
-use types::{NodeId, SortedSet, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::*;
 
@@ -65,7 +67,7 @@ fn apply(cluster: &mut ClusterLoad, plan: &Plan) {
     for partition in &mut cluster.partitions {
         if let Ok(at) = plan.moves.binary_search_by(|it| it.partition.cmp(&partition.name)) {
             let Move { from, to, .. } = &plan.moves[at];
-            assert_eq!((from, to.iter().collect::<SortedSet<_>>().len()), (&partition.replicas, from.len()));
+            assert_eq!((from, to.iter().collect::<BTreeSet<_>>().len()), (&partition.replicas, from.len()));
             partition.replicas.clone_from(to);
         }
     }
@@ -91,7 +93,7 @@ fn check_balanced(mut cluster: ClusterLoad, racks: i32, seed: u64) {
         );
     }
     for partition in cluster.partitions.iter().filter(|_| racks > 0) {
-        let used: SortedSet<_> = partition.replicas.iter().map(|id| id.0 % racks).collect();
+        let used: BTreeSet<_> = partition.replicas.iter().map(|id| id.0 % racks).collect();
         assert_eq!(used.len(), partition.replicas.len(), "seed {seed}: {partition:?}");
     }
     assert_eq!(even_out(&cluster).moves, [], "seed {seed}: the second run");
@@ -120,7 +122,7 @@ fn a_new_broker_gets_its_share_with_no_more_copies_than_it_takes() {
 #[test]
 fn uneven_leaders_are_mended_without_a_copy() {
     let plan = even_out(&cluster(3, 0, &[&[0, 1, 2][..]; 3]));
-    assert_eq!(ids(&plan).iter().map(|to| to[0]).collect::<SortedSet<_>>(), [1, 2].into());
+    assert_eq!(ids(&plan).iter().map(|to| to[0]).collect::<BTreeSet<_>>(), [1, 2].into());
     assert_eq!(plan.moves.iter().flat_map(Move::adding).count(), 0);
 }
 
@@ -152,7 +154,7 @@ fn a_drain_moves_only_the_replicas_of_its_brokers_and_keeps_the_racks() {
         let plan = drain(&cluster, &leaving).expect("there are brokers enough");
         for Move { from, to, .. } in &plan.moves {
             assert!(from.iter().all(|id| to.contains(id) != leaving.contains(id)), "{from:?} to {to:?}");
-            assert_eq!(to.iter().map(|id| id.0 % 3).collect::<SortedSet<_>>().len(), to.len());
+            assert_eq!(to.iter().map(|id| id.0 % 3).collect::<BTreeSet<_>>().len(), to.len());
         }
         assert!(leaving.iter().all(|id| plan.loads[id].1[Measure::Replicas] == 0.0));
     }
@@ -264,7 +266,8 @@ fn a_drain_removes_replicas_only_if_they_follow_the_brokers_and_too_few_of_these
     let drained = |cluster: &ClusterLoad, leaving: &[i32]| {
         let plan =
             drain(cluster, &Vec::from_iter(leaving.iter().copied().map(NodeId))).map_err(|all| all[0].1)?;
-        let brokers = |it: &Move| Vec::from_iter(types::SortedSet::from_iter(it.to.iter().map(|id| id.0)));
+        let brokers =
+            |it: &Move| Vec::from_iter(std::collections::BTreeSet::from_iter(it.to.iter().map(|id| id.0)));
         Ok(Vec::from_iter(plan.moves.iter().map(brokers)))
     };
     let mut cluster = cluster(3, 0, &[&[0, 1, 2], &[2, 0, 1], &[2, 1]]);

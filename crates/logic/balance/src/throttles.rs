@@ -3,8 +3,10 @@
 //! A topic may have a list of throttled replicas of its own. Moves add their entries to that list with a leading zero: `03:1` is
 //! partition 3 on broker 1. Brokers ignore the zero. It tells the command or the controller that ends the moves which entries to remove.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use metadata::{ConfigResource, MetadataImage};
-use types::{NodeId, SortedMap, SortedSet, TopicName, TopicPartition};
+use types::{NodeId, TopicName, TopicPartition};
 
 use crate::Move;
 
@@ -27,7 +29,7 @@ const VALUE_BYTES_MAX: usize = 32_767;
 
 /// The entries of [`THROTTLED_REPLICAS`] by topic. An entry is `PARTITION:BROKER`.
 #[derive(Debug, Default)]
-pub struct ThrottleLists(pub SortedMap<TopicName, [Vec<String>; 2]>);
+pub struct ThrottleLists(pub BTreeMap<TopicName, [Vec<String>; 2]>);
 
 impl ThrottleLists {
     /// Adds the replicas of a partition: `senders` to the leader-side list, and `fetchers` to the follower-side list.
@@ -42,7 +44,7 @@ impl ThrottleLists {
 /// The entries of [`THROTTLED_REPLICAS`] for these moves, by topic. A move that copies nothing needs no throttle.
 pub fn throttled_replicas<'a>(
     moves: impl IntoIterator<Item = &'a Move>,
-) -> SortedMap<TopicName, [Vec<String>; 2]> {
+) -> BTreeMap<TopicName, [Vec<String>; 2]> {
     let mut lists = ThrottleLists::default();
     for planned in moves {
         let fetchers: Vec<NodeId> = planned.adding().collect();
@@ -62,7 +64,7 @@ pub fn extended_throttle_list(list: &str, entries: &[String]) -> String {
     if list.trim() == "*" {
         return extended;
     }
-    let known: SortedSet<&str> = list.split(',').filter_map(|entry| entry.strip_prefix('0')).collect();
+    let known: BTreeSet<&str> = list.split(',').filter_map(|entry| entry.strip_prefix('0')).collect();
     for entry in entries.iter().filter(|entry| !known.contains(entry.as_str())) {
         let prefix = if extended.is_empty() { "0" } else { ",0" };
         if extended.len() + prefix.len() + entry.len() > VALUE_BYTES_MAX {

@@ -5,7 +5,7 @@
 //! a count that is off the mean has a cost. The cost grows with the topic's share of the cluster's load, so that busy topics are spread
 //! first, and idle topics make room.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::{ClusterLoad, Partition};
 
@@ -68,7 +68,7 @@ impl TopicSpread {
         takers_of: &dyn Fn(&Partition) -> usize,
     ) -> Self {
         let mut spread = Self { topics: Vec::new(), topic_of: Vec::new() };
-        let mut indexes: SortedMap<&str, usize> = SortedMap::new();
+        let mut indexes: BTreeMap<&str, usize> = BTreeMap::new();
         let mut totals = [0.0; 3];
         for (at, partition) in cluster.partitions.iter().enumerate() {
             let topic = *indexes.entry(&partition.name.topic).or_insert(spread.topics.len());

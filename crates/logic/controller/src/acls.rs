@@ -1,9 +1,11 @@
 //! CreateAcls and DeleteAcls: who may do what (KIP-140).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use metadata::acl_record;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
 use security::acl::{Acl, AclFilter, InvalidAcl};
-use types::{SortedMap, SortedSet, Uuid};
+use types::Uuid;
 
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision, Random};
@@ -24,7 +26,7 @@ impl Controller {
         acls: &[Acl],
         random: Random<'_>,
     ) -> Result<Decision<AclsCreated>, ControllerError> {
-        let mut known: SortedMap<Acl, Uuid> = self.image().acls.iter().map(|(id, acl)| (acl, id)).collect();
+        let mut known: BTreeMap<Acl, Uuid> = self.image().acls.iter().map(|(id, acl)| (acl, id)).collect();
         let mut records = BatchRecords::default();
         let mut outcomes = AclsCreated::with_capacity(acls.len());
         for acl in acls {
@@ -50,7 +52,7 @@ impl Controller {
         &self,
         filters: &[AclFilter],
     ) -> Result<Decision<AclsDeleted>, ControllerError> {
-        let mut removed = SortedSet::new();
+        let mut removed = BTreeSet::new();
         let mut records = BatchRecords::default();
         let mut outcomes = AclsDeleted::with_capacity(filters.len());
         for filter in filters {

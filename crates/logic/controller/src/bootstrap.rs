@@ -3,6 +3,8 @@
 //! A new cluster's features are those that it was formatted with, or the defaults. The first leader writes them
 //! into the empty log inside a transaction, so that a crash in between leaves no partial state (KIP-868).
 
+use std::collections::BTreeMap;
+
 use metadata::{
     ConfigResource, ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, MetadataRecord, MetadataVersion,
     VersionRange, release_levels, supported_features,
@@ -12,7 +14,6 @@ use protocol::records::begin_transaction_record::BeginTransactionRecord;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::end_transaction_record::EndTransactionRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
-use types::SortedMap;
 
 use crate::{Controller, Decision};
 
@@ -56,7 +57,7 @@ pub enum FeatureChoiceError {
 
 /// The first records of a new cluster: the features that Kafka's `format` finalizes.
 pub fn default_records() -> Vec<MetadataRecord> {
-    records_at(MetadataVersion::LATEST_PRODUCTION, &SortedMap::new())
+    records_at(MetadataVersion::LATEST_PRODUCTION, &BTreeMap::new())
         .expect("the levels of a release fit together")
 }
 
@@ -67,7 +68,7 @@ pub fn default_records() -> Vec<MetadataRecord> {
 /// If a feature or level is unknown, or requires a higher level of another feature.
 pub fn records_at(
     version: MetadataVersion,
-    chosen: &SortedMap<String, i16>,
+    chosen: &BTreeMap<String, i16>,
 ) -> Result<Vec<MetadataRecord>, FeatureChoiceError> {
     let known = supported_features();
     let of_its_own = [MetadataVersion::FEATURE, "kraft.version"];
@@ -175,7 +176,7 @@ mod tests {
     /// `kafka-storage version-mapping` of Apache Kafka 4.4.0 for every release.
     const MAPPING: &str = include_str!("../testdata/version-mapping.txt");
 
-    fn levels(records: &[MetadataRecord]) -> SortedMap<String, i16> {
+    fn levels(records: &[MetadataRecord]) -> BTreeMap<String, i16> {
         let level = |record: &MetadataRecord| match record {
             MetadataRecord::FeatureLevel(record) => (record.name.clone(), record.feature_level),
             other => panic!("{other:?} is no level"),
@@ -187,7 +188,7 @@ mod tests {
     fn a_release_has_the_levels_that_kafka_gives_it() {
         let mut checked = 0;
         for release in MAPPING.split("\n\n").filter(|release| !release.trim().is_empty()) {
-            let mut expected = SortedMap::new();
+            let mut expected = BTreeMap::new();
             for line in release.lines() {
                 let (name, level) = line.split_once('=').expect("a level");
                 let level = level.split(' ').next().expect("a number").parse::<i16>().expect("a number");
@@ -197,7 +198,7 @@ mod tests {
                 }
             }
             let version = MetadataVersion::from_level(expected[MetadataVersion::FEATURE]).expect("known");
-            let records = records_at(version, &SortedMap::new()).expect("a release fits together");
+            let records = records_at(version, &BTreeMap::new()).expect("a release fits together");
             assert_eq!(levels(&records), expected, "{release}");
             let mut of_release = release_levels(version);
             of_release.retain(|_, level| *level > 0);
@@ -212,7 +213,7 @@ mod tests {
 
     #[test]
     fn features_are_chosen_within_what_there_is() {
-        let chosen = |name: &str, level| SortedMap::from([(name.to_owned(), level)]);
+        let chosen = |name: &str, level| BTreeMap::from([(name.to_owned(), level)]);
         let latest = MetadataVersion::LATEST_PRODUCTION;
         let without = records_at(latest, &chosen("group.version", 0)).expect("fine");
         assert!(!levels(&without).contains_key("group.version") && without.len() == 5);

@@ -2,9 +2,10 @@
 //!
 //! Quotas are stored, described and part of snapshots. Brokers enforce them.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use metadata::{ClientQuotaEntity, MetadataRecord};
 use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
-use types::{SortedMap, SortedSet};
 
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision};
@@ -62,12 +63,12 @@ impl Controller {
     pub fn decide_alter_client_quotas(
         &self,
         alterations: &[QuotaAlteration],
-        unresolvable: &SortedSet<String>,
+        unresolvable: &BTreeSet<String>,
         validate_only: bool,
     ) -> Result<Decision<QuotaOutcome>, ControllerError> {
         let mut records = BatchRecords::default();
         let mut outcomes = QuotaOutcome::with_capacity(alterations.len());
-        let mut places = SortedMap::new();
+        let mut places = BTreeMap::new();
         for alteration in alterations {
             let entity = &alteration.entity;
             if let Some(place) = places.insert(entity, outcomes.len()) {
@@ -94,10 +95,10 @@ impl Controller {
     fn alter_quotas(
         &self,
         alteration: &QuotaAlteration,
-        unresolvable: &SortedSet<String>,
+        unresolvable: &BTreeSet<String>,
     ) -> Result<Vec<MetadataRecord>, ControllerError> {
         let QuotaAlteration { entity, changes } = alteration;
-        let keys: SortedSet<&str> = changes.iter().map(|change| change.key.as_str()).collect();
+        let keys: BTreeSet<&str> = changes.iter().map(|change| change.key.as_str()).collect();
         if keys.len() != changes.len() {
             return Err(invalid("a quota is changed more than once"));
         }
@@ -124,7 +125,7 @@ impl Controller {
 /// The quotas that an entity may have, or why the entity is invalid.
 fn allowed_keys(
     entity: &ClientQuotaEntity,
-    unresolvable: &SortedSet<String>,
+    unresolvable: &BTreeSet<String>,
 ) -> Result<&'static [(&'static str, QuotaType)], ControllerError> {
     if entity.is_empty() {
         return Err(invalid("an entity has a user, a client id or an address"));
@@ -199,7 +200,7 @@ mod tests {
     }
 
     fn alter(cluster: &mut Cluster, alterations: &[QuotaAlteration], validate_only: bool) -> Vec<ErrorCode> {
-        let unresolvable = SortedSet::from(["nowhere".to_owned()]);
+        let unresolvable = BTreeSet::from(["nowhere".to_owned()]);
         let decided =
             cluster.controller.decide_alter_client_quotas(alterations, &unresolvable, validate_only);
         let decided = decided.expect("they are not too many");

@@ -1,5 +1,6 @@
 //! The state that decisions read.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use metadata::{
     ConfigResource, ImageLoader, LeaderRecoveryState, MetadataImage, MetadataRecord, MetadataVersion,
     ReplayError, TopicImage,
 };
-use types::{NodeId, Offset, SortedMap};
+use types::{NodeId, Offset};
 
 use crate::brokers::BrokerSessions;
 use crate::partitions::Departures;
@@ -44,7 +45,7 @@ pub struct Controller {
     pub(crate) sessions: BrokerSessions,
     pub(crate) departures: Departures,
     /// Offset of each broker's latest RegisterBrokerRecord: a broker that has read it knows its registration.
-    pub(crate) registered_at: SortedMap<NodeId, Offset>,
+    pub(crate) registered_at: BTreeMap<NodeId, Offset>,
     pub(crate) token_index: TokenIndex,
     unclean_elections: u64,
 }

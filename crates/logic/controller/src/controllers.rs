@@ -1,12 +1,14 @@
 //! ControllerRegistration (KIP-919): a controller sends its endpoints and supported features. UnregisterController (KIP-1312):
 //! one that will not come back is forgotten, so that its supported features no longer limit the cluster's.
 
+use std::collections::BTreeMap;
+
 use metadata::{Endpoint, VersionRange};
 use protocol::records::register_controller_record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord,
 };
 use protocol::records::unregister_controller_record::UnregisterControllerRecord;
-use types::{NodeId, SortedMap, Uuid};
+use types::{NodeId, Uuid};
 
 use crate::{Controller, ControllerError, Decision};
 
@@ -18,9 +20,9 @@ pub struct NewController {
     /// Drawn at random at each start.
     pub incarnation_id: Uuid,
     /// Endpoints by the names of their listeners.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Levels that it supports.
-    pub features: SortedMap<String, VersionRange>,
+    pub features: BTreeMap<String, VersionRange>,
 }
 
 impl Controller {

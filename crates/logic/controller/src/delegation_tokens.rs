@@ -1,11 +1,13 @@
 //! Delegation tokens are created, renewed, expired and removed (KIP-48, KIP-373). Times are in milliseconds since 1970.
 
+use std::collections::BTreeSet;
+
 use metadata::MetadataRecord;
 use protocol::group_tags;
 use protocol::records::delegation_token_record::DelegationTokenRecord;
 use protocol::records::remove_delegation_token_record::RemoveDelegationTokenRecord;
 use security::{Groups, Identity, Principal, TokenSecret};
-use types::{SortedSet, Uuid};
+use types::Uuid;
 
 use crate::{Controller, ControllerError, Decision};
 
@@ -145,7 +147,7 @@ impl Controller {
     }
 
     /// The records that remove all tokens that these principals own or have requested. A requester knows the HMAC, too.
-    pub(crate) fn token_removals(&self, principals: &SortedSet<String>) -> Vec<MetadataRecord> {
+    pub(crate) fn token_removals(&self, principals: &BTreeSet<String>) -> Vec<MetadataRecord> {
         let tokens = self.image().delegation_tokens.iter();
         let theirs = tokens.filter(|it| principals.contains(&it.owner) || principals.contains(&it.requester));
         theirs.map(removal).collect()

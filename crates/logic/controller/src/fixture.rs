@@ -1,11 +1,12 @@
 //! A cluster for tests: a controller whose decisions are replayed at once, and its brokers.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use config::NodeConfig;
 use metadata::{ConfigResource, Endpoint, ImageLoader, MetadataRecord, PartitionImage, SecurityProtocol};
-use types::{ErrorCode, NodeId, Offset, PartitionIndex, SortedMap, Uuid};
+use types::{ErrorCode, NodeId, Offset, PartitionIndex, Uuid};
 
 use crate::brokers::heartbeat::Heartbeat;
 use crate::brokers::register::NewBroker;
@@ -279,7 +280,7 @@ pub(crate) fn new_broker(id: i32) -> NewBroker {
         cluster_id: "cluster".to_owned(),
         id: NodeId(id),
         incarnation_id: Uuid::from_halves(1, id as u64),
-        listeners: SortedMap::from([("PLAINTEXT".to_owned(), endpoint)]),
+        listeners: BTreeMap::from([("PLAINTEXT".to_owned(), endpoint)]),
         features: metadata::supported_features(),
         rack: None,
         directories: vec![Uuid::from_halves(2, id as u64)],

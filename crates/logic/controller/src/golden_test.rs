@@ -1,6 +1,7 @@
 //! Repeats the decisions of Apache Kafka 4.4.0: the request for each batch of its metadata log is made again, and our
 //! records must lead to the same image.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use protocol::records::config_record::ConfigRecord;
 use protocol::records::register_broker_record::RegisterBrokerRecord;
 use protocol::records::register_controller_record::RegisterControllerRecord;
 use record::{AnyBatch, Batches, Limits};
-use types::{BrokerEpoch, NodeId, Offset, PartitionIndex, SortedMap, Uuid};
+use types::{BrokerEpoch, NodeId, Offset, PartitionIndex, Uuid};
 
 use crate::brokers::heartbeat::Heartbeat;
 use crate::brokers::register::NewBroker;
@@ -246,7 +247,7 @@ fn heartbeat(batch: &Batch) -> Heartbeat {
 fn what_kafka_decided_is_decided_again() {
     let mut controller = controller();
     let mut now = Duration::ZERO;
-    let mut counts: SortedMap<&str, usize> = SortedMap::new();
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for batch in batches() {
         now += Duration::from_secs(3600);
         let before = controller.clone();

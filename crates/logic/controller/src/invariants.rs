@@ -9,10 +9,11 @@
 //! Other programs write metadata, too, and a disk may return anything. So a breach in an image does not mean that this process has made
 //! a mistake, and a running controller asserts only that its decisions break nothing that was intact.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use metadata::{LeaderRecoveryState, MetadataImage, PartitionImage, TopicChange, TopicImage};
-use types::{NodeId, SortedSet};
+use types::NodeId;
 
 /// Every breach in one image, as sentences; empty if there is none.
 pub fn breaches(image: &MetadataImage) -> Vec<String> {
@@ -43,7 +44,7 @@ fn topic_breaches(image: &MetadataImage, topic: &TopicImage) -> Vec<String> {
 }
 
 fn partition_breaches(image: &MetadataImage, partition: &PartitionImage) -> Vec<&'static str> {
-    let distinct = |nodes: &[NodeId]| nodes.iter().collect::<SortedSet<_>>().len() == nodes.len();
+    let distinct = |nodes: &[NodeId]| nodes.iter().collect::<BTreeSet<_>>().len() == nodes.len();
     let among_replicas = |nodes: &[NodeId]| nodes.iter().all(|node| partition.replicas.contains(node));
     let is_active = |id: NodeId| image.cluster.broker(id).is_some_and(|broker| broker.is_active());
     let is_online = |id: NodeId| {

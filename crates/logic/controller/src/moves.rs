@@ -1,6 +1,7 @@
 //! The records that begin and end the moves of continuous balancing: reassignments, their throttles (KIP-73), and elections.
 
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 
 use balance::{
     Move, THROTTLED_RATES, THROTTLED_REPLICAS, extended_throttle_list, has_own_rates, split_throttle_list,
@@ -8,7 +9,7 @@ use balance::{
 };
 use metadata::{ConfigResource, ConfigResourceType, MetadataRecord};
 use protocol::records::config_record::ConfigRecord;
-use types::{SortedSet, TopicPartition};
+use types::TopicPartition;
 
 use crate::partitions::elect_leaders::ElectionKind;
 use crate::{Controller, Decision};
@@ -64,7 +65,7 @@ impl Controller {
             .ok()
         };
         let mut records: Vec<MetadataRecord> = moved.iter().filter_map(election).collect();
-        let topics: SortedSet<&str> = moved.iter().map(|name| &*name.topic).collect();
+        let topics: BTreeSet<&str> = moved.iter().map(|name| &*name.topic).collect();
         let is_meant = |it: &&ConfigResource| {
             it.resource_type == ConfigResourceType::Topic
                 && (moved.is_empty() || topics.contains(it.name.as_str()))

@@ -1,12 +1,13 @@
 //! Continuous balancing with a controller, whose brokers copy, fail and return.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use balance::{Balancer, Move, Step};
 use config::BalanceConfig;
 use metadata::PartitionImage;
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
-use types::{NodeId, SortedMap, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::fixture::Cluster;
 use crate::partitions::reassign::Reassignment;
@@ -93,7 +94,7 @@ impl Play {
         }
     }
 
-    fn reports(&self) -> SortedMap<NodeId, BrokerLoad> {
+    fn reports(&self) -> BTreeMap<NodeId, BrokerLoad> {
         let replicas = (0..).zip(&self.bytes_in).map(|(index, bytes_in): (i32, _)| ReplicaLoad {
             partition: TopicPartition::new("t", index),
             bytes: 0,

@@ -1,11 +1,12 @@
 //! AlterUserScramCredentials: users who authenticate with a password (KIP-554).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use metadata::{MetadataRecord, ScramImage};
 use protocol::records::remove_user_scram_credential_record::RemoveUserScramCredentialRecord;
 use security::Principal;
 use security::jaas::has_initial_password;
 use security::sasl::{ADMINISTRATOR, ITERATIONS_CREATED, ScramMechanism};
-use types::{SortedMap, SortedSet};
 
 use crate::batch_records::BatchRecords;
 use crate::scram::credential_record;
@@ -32,7 +33,7 @@ pub struct SaltedPassword {
 }
 
 /// What became of each user.
-pub type ScramOutcome = SortedMap<String, Result<(), ControllerError>>;
+pub type ScramOutcome = BTreeMap<String, Result<(), ControllerError>>;
 
 impl Controller {
     /// Sets and removes credentials. The changes of a user take effect all or none. A user who keeps none of its passwords also
@@ -50,8 +51,8 @@ impl Controller {
             });
         }
         let mut outcomes = ScramOutcome::new();
-        let mut named = SortedSet::new();
-        let mut of_users: SortedMap<&str, Vec<MetadataRecord>> = SortedMap::new();
+        let mut named = BTreeSet::new();
+        let mut of_users: BTreeMap<&str, Vec<MetadataRecord>> = BTreeMap::new();
         for alteration in alterations {
             let outcome = outcomes.entry(alteration.user.clone()).or_insert(Ok(()));
             if outcome.is_err() {
@@ -66,7 +67,7 @@ impl Controller {
                 Err(error) => *outcome = Err(error),
             }
         }
-        let (mut records, mut revoked) = (BatchRecords::default(), SortedSet::new());
+        let (mut records, mut revoked) = (BatchRecords::default(), BTreeSet::new());
         for (user, altered) in of_users {
             if outcomes.get(user).is_some_and(Result::is_ok) {
                 records.add(altered)?;

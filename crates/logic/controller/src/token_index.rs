@@ -1,18 +1,18 @@
 //! Finds a delegation token by its HMAC, which is all that a request to renew or expire it names.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::Properties;
 use metadata::{MetadataImage, MetadataRecord};
 use security::{TokenSecret, base64};
-use types::SortedMap;
 
 /// So many of the 64 bytes of an HMAC are its key. The time of a search tells nothing about the others.
 const KEY_BYTES: usize = 18;
 
 /// The ids of tokens by the beginnings of their HMACs; cheap to clone. Without a secret, it is empty.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct TokenIndex(Arc<SortedMap<String, String>>);
+pub(crate) struct TokenIndex(Arc<BTreeMap<String, String>>);
 
 impl TokenIndex {
     /// The index of the tokens in an image.

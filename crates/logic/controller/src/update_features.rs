@@ -3,13 +3,15 @@
 //! All updates of a request take effect or none. A level is refused if a registered broker or controller does not
 //! support it, if it is lowered without permission, or if lowering it would lose data of records.
 
+use std::collections::BTreeMap;
+
 use metadata::{
     ConfigResource, ConfigResourceType, ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, MetadataRecord,
     MetadataVersion, VersionRange, supported_features,
 };
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
 use crate::{Controller, ControllerError, Decision};
@@ -63,7 +65,7 @@ impl Controller {
         validate_only: bool,
     ) -> Result<Decision<()>, ControllerError> {
         // If a feature occurs twice, the last update is used.
-        let updates: SortedMap<&str, &FeatureUpdate> =
+        let updates: BTreeMap<&str, &FeatureUpdate> =
             updates.iter().map(|update| (update.name.as_str(), update)).collect();
         let level_after = |name: &str| {
             updates.get(name).map_or_else(|| self.image().features.level(name), |update| update.level)
@@ -123,7 +125,7 @@ impl Controller {
 
     /// Whether this controller and every registered node supports a level.
     fn check_supported(&self, name: &str, level: i16) -> Result<(), String> {
-        let check = |who: &str, id: NodeId, supported: &SortedMap<String, VersionRange>| {
+        let check = |who: &str, id: NodeId, supported: &BTreeMap<String, VersionRange>| {
             let range = supported.get(name).copied().unwrap_or(VersionRange { min: 0, max: 0 });
             match range.contains(level) {
                 true => Ok(()),

@@ -1,3 +1,4 @@
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use config::StorageMode;
@@ -6,7 +7,7 @@ use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_record::PartitionRecord;
 use protocol::records::register_broker_record::{BrokerEndpoint, RegisterBrokerRecord};
 use protocol::records::topic_record::TopicRecord;
-use types::{NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, SortedSet, TopicIdPartition, Uuid};
+use types::{NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicIdPartition, Uuid};
 
 use crate::*;
 
@@ -140,7 +141,7 @@ fn no_batch_overtakes_one_that_is_uploaded_or_at_a_former_leader() {
         queue.push(Stream { connection: 1, partition: partition(index) }, None, (), NOW).unwrap()
     });
     let send = |queue: &mut Queue<()>, leader| {
-        queue.send(|_| Some(NodeId(leader)), &SortedSet::new()).into_values().flatten().collect::<Vec<_>>()
+        queue.send(|_| Some(NodeId(leader)), &BTreeSet::new()).into_values().flatten().collect::<Vec<_>>()
     };
     [second, other].into_iter().for_each(|ticket| queue.set_ready(ticket, 104));
     assert_eq!(send(&mut queue, 1), [other]);

@@ -8,9 +8,11 @@
 //!
 //! Later replicas and topics come with later metadata, so a floor stays true for ever.
 
+use std::collections::BTreeMap;
+
 use config::StorageMode;
 use metadata::{ConfigResourceType, MetadataImage, PartitionImage, TopicImage};
-use types::{NodeId, Offset, SortedMap, TopicIdPartition};
+use types::{NodeId, Offset, TopicIdPartition};
 
 /// About four minutes in an idle cluster.
 const OFFSETS_PER_GENERATION: i64 = 512;
@@ -51,7 +53,7 @@ pub struct ReplicaReport {
 
 /// The answers to one round of questions.
 #[derive(Clone, Debug, Default)]
-pub struct Reports(pub SortedMap<(TopicIdPartition, NodeId), ReplicaReport>);
+pub struct Reports(pub BTreeMap<(TopicIdPartition, NodeId), ReplicaReport>);
 
 /// The replica that keeps the oldest objects from being deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +68,7 @@ pub struct Straggler {
 
 /// The last floor of each partition.
 #[derive(Debug, Default)]
-pub struct Floors(SortedMap<TopicIdPartition, i64>);
+pub struct Floors(BTreeMap<TopicIdPartition, i64>);
 
 impl Reports {
     /// Whether each replica of a switching topic is in sync, and no longer needs what the switch takes away.

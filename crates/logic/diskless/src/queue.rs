@@ -5,9 +5,10 @@
 //! *Invariant:* no batch is skipped. A leader accepts any sequence from a producer that it does not know. So if a batch fails, and the client
 //! will send it again, the later batches of its connection and partition fail, too.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{NodeId, ProducerEpoch, ProducerId, SortedMap, SortedSet, TopicIdPartition};
+use types::{NodeId, ProducerEpoch, ProducerId, TopicIdPartition};
 
 /// A request to a leader takes batches until it has this size.
 const REQUEST_BYTES: usize = 4 << 20;
@@ -31,15 +32,15 @@ pub struct Stream {
 type Numbered = (ProducerId, ProducerEpoch, i32);
 
 /// The batches to send, by their leaders; `None` for partitions without a leader.
-pub type Sent = SortedMap<Option<NodeId>, Vec<Ticket>>;
+pub type Sent = BTreeMap<Option<NodeId>, Vec<Ticket>>;
 
 /// See the module's text. `T` is what the caller keeps of a batch.
 #[derive(Debug)]
 pub struct Queue<T> {
-    batches: SortedMap<Ticket, Queued<T>>,
+    batches: BTreeMap<Ticket, Queued<T>>,
     next: Ticket,
     /// The first failed batch of a stream, and until when it is expected again.
-    expected: SortedMap<Stream, (Numbered, Duration)>,
+    expected: BTreeMap<Stream, (Numbered, Duration)>,
 }
 
 #[derive(Debug)]
@@ -53,7 +54,7 @@ struct Queued<T> {
 
 impl<T> Default for Queue<T> {
     fn default() -> Self {
-        Self { batches: SortedMap::new(), next: Ticket::default(), expected: SortedMap::new() }
+        Self { batches: BTreeMap::new(), next: Ticket::default(), expected: BTreeMap::new() }
     }
 }
 
@@ -101,9 +102,9 @@ impl<T> Queue<T> {
     pub fn send(
         &mut self,
         leader_of: impl Fn(TopicIdPartition) -> Option<NodeId>,
-        busy: &SortedSet<NodeId>,
+        busy: &BTreeSet<NodeId>,
     ) -> Sent {
-        let (mut sent, mut sizes, mut held) = (Sent::new(), SortedMap::new(), SortedSet::new());
+        let (mut sent, mut sizes, mut held) = (Sent::new(), BTreeMap::new(), BTreeSet::new());
         for (ticket, queued) in &mut self.batches {
             let partition = queued.stream.partition;
             if let Some(bytes) = queued.ready_bytes.filter(|_| !held.contains(&partition)) {
@@ -131,7 +132,7 @@ impl<T> Queue<T> {
     /// Removes batches that their clients will send again, and the later batches of their streams. Each comes with the batch that has failed.
     pub fn fail(&mut self, has_failed: impl Fn(Ticket) -> bool, now: Duration) -> Vec<(Ticket, T)> {
         self.expected.retain(|_, (_, until)| now < *until);
-        let mut causes = SortedMap::new();
+        let mut causes = BTreeMap::new();
         let removed: Vec<_> = self
             .batches
             .extract_if(.., |ticket, queued| {

@@ -1,8 +1,8 @@
 //! A record of Kafka as an event: the JSON format of CloudEvents 1.0.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-use types::SortedMap;
 use types::base64;
 use types::calendar::DateTime;
 
@@ -27,7 +27,7 @@ pub struct Record<'a> {
     pub headers: &'a [(&'a [u8], Option<&'a [u8]>)],
 }
 
-type Attributes<'a> = SortedMap<&'a str, Cow<'a, str>>;
+type Attributes<'a> = BTreeMap<&'a str, Cow<'a, str>>;
 
 impl Record<'_> {
     /// The JSON object that rules see.

@@ -1,18 +1,19 @@
 //! How long the server-side assignors take for 1,000 members over 10,000 partitions:
 //! `cargo run --release --features measuring -p group-coordinator --example assignor_time`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
 use group_coordinator::assignors::{GroupSpec, MemberSpec, ServerAssignor, Subscription, TopicSpec};
-use types::{SortedMap, TopicName, Uuid};
+use types::{TopicName, Uuid};
 
 const MEMBERS: u64 = 1_000;
 const TOPICS: u64 = 100;
 const PARTITIONS_EACH: i32 = 100;
 
 fn group(subscription: impl Fn(u64, &[TopicName]) -> Arc<Subscription>) -> GroupSpec {
-    let topics: SortedMap<TopicName, TopicSpec> = (0..TOPICS)
+    let topics: BTreeMap<TopicName, TopicSpec> = (0..TOPICS)
         .map(|number| {
             let id = Uuid::from_halves(number.wrapping_mul(0x9e37_79b9_7f4a_7c15), number);
             (format!("topic-{number}").into(), TopicSpec { id, partitions: PARTITIONS_EACH })
@@ -26,7 +27,7 @@ fn group(subscription: impl Fn(u64, &[TopicName]) -> Arc<Subscription>) -> Group
         target: Arc::default(),
     });
     let members = members.collect();
-    GroupSpec { members, patterns: SortedMap::new(), topics }
+    GroupSpec { members, patterns: BTreeMap::new(), topics }
 }
 
 #[allow(clippy::disallowed_methods, reason = "what it takes on this machine is the question")]

@@ -1,7 +1,9 @@
 //! What every kind of group does. The shard uses a group only through this trait, except for the requests of its own protocol.
 
+use std::collections::BTreeSet;
+
 use coordinator::{Now, Token};
-use types::{SortedSet, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 use waits::LastCommit;
 
 use crate::GroupError;
@@ -49,7 +51,7 @@ pub(crate) trait Group {
     fn alarm(&mut self, slot: Slot, key: &TimerKey, context: &mut EventContext<'_>) -> GroupAfterLeave;
 
     /// These topics are new, changed or deleted.
-    fn topics_changed(&mut self, _changed: &SortedSet<TopicName>) {}
+    fn topics_changed(&mut self, _changed: &BTreeSet<TopicName>) {}
 
     /// Writes its tombstones, and cancels its alarms. The caller removes it.
     fn end(&mut self, context: &mut EventContext<'_>);

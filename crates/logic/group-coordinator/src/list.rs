@@ -1,8 +1,7 @@
 //! ListGroups, for one shard.
 
 use std::borrow::Borrow;
-
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use crate::ListedGroup;
 use crate::groups::AnyGroup;
@@ -24,8 +23,8 @@ const TYPES: [&str; 4] = ["classic", "consumer", "share", "streams"];
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupFilter {
     /// `None` lets all pass.
-    states: Option<SortedSet<&'static str>>,
-    types: Option<SortedSet<&'static str>>,
+    states: Option<BTreeSet<&'static str>>,
+    types: Option<BTreeSet<&'static str>>,
 }
 
 impl GroupFilter {
@@ -40,7 +39,7 @@ impl GroupFilter {
     }
 }
 
-fn known(words: &[String], names: &[&'static str]) -> Option<SortedSet<&'static str>> {
+fn known(words: &[String], names: &[&'static str]) -> Option<BTreeSet<&'static str>> {
     let known = |word: &String| {
         // Kafka's brokers know this state by the first name, and its clients send the second.
         let word = if word.trim().eq_ignore_ascii_case("not_ready") { "NotReady" } else { word.trim() };
@@ -80,7 +79,7 @@ mod tests {
     fn words_that_name_nothing_are_not_kept_and_match_nothing() {
         let words: Vec<String> = (0..1_000).map(|number| format!("state {number}")).collect();
         let filter = GroupFilter::new(&words, &[]);
-        assert_eq!((filter.states, filter.types), (Some(SortedSet::new()), None));
+        assert_eq!((filter.states, filter.types), (Some(BTreeSet::new()), None));
         let filter = GroupFilter::new(&[" stable".to_owned()], &["Classic".to_owned()]);
         assert_eq!((filter.states, filter.types), (Some(["Stable"].into()), Some(["classic"].into())));
     }

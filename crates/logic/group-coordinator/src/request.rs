@@ -1,8 +1,9 @@
 //! Requests to a shard, and its replies.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{SortedMap, SortedSet, TopicName, Uuid};
+use types::{TopicName, Uuid};
 
 use crate::GroupError;
 use crate::classic::{
@@ -62,14 +63,14 @@ coordinator::requests! {
             /// The new view.
             cluster: ClusterView,
             /// Topics that are new, changed or deleted.
-            changed: Arc<SortedSet<TopicName>>,
+            changed: Arc<BTreeSet<TopicName>>,
             /// Whether there are new topics, which patterns may match.
             has_new_topics: bool,
         },
         /// These topics were deleted: delete their offsets.
         TopicsDeleted {
             /// Their names, each with the id of the topic that is gone: a new topic may have the same name.
-            topics: SortedMap<TopicName, Uuid>,
+            topics: BTreeMap<TopicName, Uuid>,
         },
     }
 

@@ -3,9 +3,8 @@
 //! An alarm has a time at which it expires, and at most one slot in the queue, at that time or earlier. Postponing it
 //! leaves the slot where it is; a slot that is due too early is inserted again at the right time.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 /// A group's id; cheap to clone.
 pub(crate) type GroupId = Arc<str>;
@@ -60,7 +59,7 @@ impl Alarm {
 /// The queue of one shard's alarms.
 #[derive(Debug, Default)]
 pub(crate) struct Timers {
-    queue: SortedMap<Slot, TimerKey>,
+    queue: BTreeMap<Slot, TimerKey>,
     /// Of the next slot; slots with the same time expire in the order of their creation.
     next_number: u64,
 }

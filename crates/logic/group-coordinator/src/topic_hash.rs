@@ -1,8 +1,10 @@
 //! Hashes of the topics of a group (KIP-1101): if the hash changes, the group gets a new assignment. They are written
 //! into its record, so they must equal Kafka's: XXH3 over the layout below.
 
+use std::collections::BTreeMap;
+
 use twox_hash::XxHash3_64;
-use types::{ColdSort, PartitionIndex, SortedMap, TopicName};
+use types::{PartitionIndex, TopicName};
 
 use crate::cluster::ClusterView;
 
@@ -22,7 +24,7 @@ pub fn topic_hash(cluster: &ClusterView, name: &str) -> i64 {
     for index in 0..topic.partitions {
         put_number(&mut bytes, index);
         let mut racks = cluster.racks(topic.id, PartitionIndex(index));
-        racks.cold_sort_by(|one, other| one.encode_utf16().cmp(other.encode_utf16()));
+        racks.sort_by(|one, other| one.encode_utf16().cmp(other.encode_utf16()));
         for rack in racks {
             // The length is written before and, as for every string, after it.
             put_number(&mut bytes, length(&rack));
@@ -33,7 +35,7 @@ pub fn topic_hash(cluster: &ClusterView, name: &str) -> i64 {
 }
 
 /// The hash of a group: of the hashes of its topics, in the order of their names. 0 for none.
-pub fn group_hash(topics: &SortedMap<TopicName, i64>) -> i64 {
+pub fn group_hash(topics: &BTreeMap<TopicName, i64>) -> i64 {
     if topics.is_empty() {
         return 0;
     }
@@ -107,14 +109,14 @@ mod tests {
 
     #[test]
     fn hashes_are_kafkas() {
-        let mut hashes: SortedMap<TopicName, i64> = SortedMap::new();
+        let mut hashes: BTreeMap<TopicName, i64> = BTreeMap::new();
         let mut groups = 0;
         for line in HASHES.lines() {
             let columns: Vec<&str> = line.split('\t').collect();
             let expected: i64 = columns[1].parse().expect("a hash");
             let name = TopicName::from(columns[2]);
             if columns[0] == "group" {
-                let of: SortedMap<TopicName, i64> = columns[2]
+                let of: BTreeMap<TopicName, i64> = columns[2]
                     .split(',')
                     .filter_map(|name| hashes.get_key_value(name))
                     .map(|(name, hash)| (name.clone(), *hash))

@@ -4,9 +4,10 @@
 //! its new generation fails, its members join again.
 
 use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 
 use coordinator::{CoordinatorRecord, Now};
-use types::{Offset, SortedMap, SortedSet};
+use types::Offset;
 
 use crate::groups::{AnyGroup, GroupStep, Groups};
 use crate::records::{ConsumerRecord, RecordType, StreamsRecord, group_of};
@@ -67,7 +68,7 @@ impl Groups {
 
     /// The last changes, with these `records`, are not in the log.
     pub(crate) fn undo(&mut self, records: &[CoordinatorRecord], now: Now, step: &mut GroupStep) {
-        let mut changed = SortedSet::new();
+        let mut changed = BTreeSet::new();
         while let Some(before) = self.previous.undo() {
             let id = before.group_id().clone();
             let mut group = self.by_id.remove(&id);
@@ -97,7 +98,7 @@ impl Groups {
 
     /// All groups, as committed, by their ids.
     pub(crate) fn iter_committed(&self) -> impl Iterator<Item = (&str, Cow<'_, AnyGroup>)> {
-        let mut previous = SortedMap::<&str, Vec<&Previous>>::new();
+        let mut previous = BTreeMap::<&str, Vec<&Previous>>::new();
         for before in self.previous.iter() {
             previous.entry(before.group_id()).or_default().push(before);
         }

@@ -1,10 +1,10 @@
 //! The authenticators that a node has accepted, for as long as their time would pass.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 use sha2::{Digest, Sha256};
-use types::SortedMap;
 
 use crate::error::{Cause, Result};
 use crate::name::Name;
@@ -20,8 +20,8 @@ pub struct ReplayCache {
 #[derive(Default)]
 struct Seen {
     /// The client, by the time and the ciphertext of the authenticator. Neither can be changed without the session key.
-    entries: SortedMap<(i64, Hash), Hash>,
-    counts: SortedMap<Hash, usize>,
+    entries: BTreeMap<(i64, Hash), Hash>,
+    counts: BTreeMap<Hash, usize>,
     /// The newest time that was removed. Nothing up to it passes again if the clock is set back.
     forgotten_ms: Option<i64>,
 }

@@ -1,7 +1,9 @@
 //! The ACLs that a link copies: all that apply to its topics and groups, also prefixed and denying ones.
 
+use std::collections::BTreeSet;
+
 use security::acl::{Acl, PatternType, PermissionType, ResourceType};
-use types::{SortedSet, Uuid};
+use types::Uuid;
 
 use crate::settings::LinkSettings;
 
@@ -54,10 +56,10 @@ pub fn plan(
     own: &[(Uuid, Acl)],
     made: &[Uuid],
 ) -> AclPlan {
-    let wanted: SortedSet<&Acl> = source.iter().filter(|acl| is_copied(settings, names, acl)).collect();
-    let (present, in_source): (SortedSet<&Acl>, SortedSet<&Acl>) =
+    let wanted: BTreeSet<&Acl> = source.iter().filter(|acl| is_copied(settings, names, acl)).collect();
+    let (present, in_source): (BTreeSet<&Acl>, BTreeSet<&Acl>) =
         (own.iter().map(|(_, acl)| acl).collect(), source.iter().collect());
-    let made: SortedSet<&Uuid> = made.iter().collect();
+    let made: BTreeSet<&Uuid> = made.iter().collect();
     let is_of_topics =
         |acl: &Acl, topics| acl.resource_type == ResourceType::Topic && applies_to(acl, topics);
     let gone = own.iter().filter(|(id, acl)| made.contains(id) && !in_source.contains(acl));
@@ -93,7 +95,7 @@ pub fn adopt(
     source: &[Acl],
     own: &[(Uuid, Acl)],
 ) -> Adoption {
-    let (in_source, mut adoption) = (SortedSet::from_iter(source), Adoption::default());
+    let (in_source, mut adoption) = (BTreeSet::from_iter(source), Adoption::default());
     for (id, acl) in own.iter().filter(|(_, acl)| is_copied(settings, names, acl)) {
         if in_source.contains(acl) {
             adoption.adopted.push(*id);

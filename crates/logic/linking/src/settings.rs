@@ -1,17 +1,17 @@
 //! The settings of a link: what it copies, in the keys of KIP-1279, and how it reaches its source, in those of Kafka's clients.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use security::aws::msk::{self, KeySource};
 use security::jaas::{JaasConfig, LoginModule};
-use types::SortedMap;
 use types::spelling::{nearest, or_nearest};
 
 use crate::acl_rule::AclRule;
 use crate::selection::{Pattern, Selection};
 
 /// The settings as they are stored.
-pub type Values = SortedMap<String, String>;
+pub type Values = BTreeMap<String, String>;
 
 /// The key with the addresses of the source.
 pub const SERVERS: &str = "bootstrap.servers";

@@ -1,7 +1,8 @@
 //! The settings that a mirror gets from its source: the effective ones, because the defaults of the two clusters may differ.
 
+use std::collections::BTreeMap;
+
 use config::{ConfigEntry, TopicKey};
-use types::SortedMap;
 
 /// These decide which records exist. A mirror has them as its own, so that no change of this cluster's defaults deletes what the source kept.
 const PINNED: [&str; 3] = ["cleanup.policy", "retention.bytes", "retention.ms"];
@@ -53,7 +54,7 @@ pub struct SourceSetting<'a> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Copied {
     /// What the mirror gets.
-    pub values: SortedMap<String, String>,
+    pub values: BTreeMap<String, String>,
     /// `key=value` for what the topic has itself and is not copied, and for values that this cluster does not take.
     pub left_out: Vec<String>,
 }
@@ -91,7 +92,7 @@ pub fn copied(described: &[SourceSetting<'_>]) -> Result<Copied, &'static str> {
 pub fn to_set<'a>(
     copied: impl Iterator<Item = (&'a str, &'a str)>,
     present: &[ConfigEntry],
-) -> SortedMap<String, String> {
+) -> BTreeMap<String, String> {
     let is_there = |key: &str, value: &str| {
         let entry = present.iter().find(|it| it.name == key && it.value.as_deref() == Some(value));
         entry.is_some_and(|it| it.source == config::ConfigSource::Topic || !PINNED.contains(&key))

@@ -6,9 +6,8 @@
 //! the same object, so a comparison only reads changed chunks.
 
 use std::borrow::Borrow;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-use types::SortedSet;
 
 /// Maximum number of entries in a chunk.
 const CHUNK_MAX: usize = 256;
@@ -50,7 +49,7 @@ impl<K, V> ChunkedMap<K, V> {
 
     /// Every entry of a chunk that `other` does not share: all that differ, and some that do not.
     pub(crate) fn iter_unshared(&self, other: &Self) -> impl Iterator<Item = (&K, &V)> {
-        let shared: SortedSet<_> = other.chunks.iter().map(Arc::as_ptr).collect();
+        let shared: BTreeSet<_> = other.chunks.iter().map(Arc::as_ptr).collect();
         let unshared = self.chunks.iter().filter(move |chunk| !shared.contains(&Arc::as_ptr(chunk)));
         unshared.flat_map(|chunk| chunk.iter()).map(|(key, value)| (key, value))
     }
@@ -164,7 +163,7 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
 #[cfg(test)]
 mod tests {
 
-    use types::SortedMap;
+    use std::collections::BTreeMap;
 
     use super::*;
 
@@ -192,7 +191,7 @@ mod tests {
         #![proptest_config(proptest::test_runner::Config::with_cases(40))]
         #[test]
         fn it_is_a_map_whose_copies_do_not_change(steps in steps()) {
-            let (mut map, mut model) = (ChunkedMap::default(), SortedMap::new());
+            let (mut map, mut model) = (ChunkedMap::default(), BTreeMap::new());
             let (mut copy, mut copied) = (map.clone(), model.clone());
             for step in steps {
                 match step {
@@ -216,7 +215,7 @@ mod tests {
                 assert!(map.iter_from(&key).eq(model.range(key..)));
             }
             let differs = |key: &u16| copied.get(key) != model.get(key);
-            let unshared: SortedSet<_> = map.iter_unshared(&copy).map(|(key, _)| *key).collect();
+            let unshared: BTreeSet<_> = map.iter_unshared(&copy).map(|(key, _)| *key).collect();
             assert!(model.keys().filter(|key| differs(key)).all(|key| unshared.contains(key)));
             assert!(map.chunks.iter().all(|chunk| !chunk.is_empty() && chunk.len() <= CHUNK_MAX));
         }

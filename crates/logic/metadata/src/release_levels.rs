@@ -1,6 +1,6 @@
 //! The finalized features of a new cluster, and the dependencies between features.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::MetadataVersion;
 
@@ -27,8 +27,8 @@ pub const FEATURE_DEPENDENCIES: &[(&str, i16, &str, i16)] = &[
 ];
 
 /// The levels of a release, except `kraft.version`; 0 for the features that it does not have.
-pub fn release_levels(version: MetadataVersion) -> SortedMap<String, i16> {
-    let mut levels = SortedMap::from([(MetadataVersion::FEATURE.to_owned(), version.level())]);
+pub fn release_levels(version: MetadataVersion) -> BTreeMap<String, i16> {
+    let mut levels = BTreeMap::from([(MetadataVersion::FEATURE.to_owned(), version.level())]);
     for (name, level, since) in DEFAULT_LEVELS {
         let of_release = levels.entry((*name).to_owned()).or_insert(0);
         if *since <= version.level() {

@@ -1,6 +1,6 @@
 //! The feature levels that this program supports.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::{MetadataImage, VersionRange};
 
@@ -29,7 +29,7 @@ const SUPPORTED: &[(&str, VersionRange)] = &[
 ];
 
 /// The levels that a node of this program registers with.
-pub fn supported_features() -> SortedMap<String, VersionRange> {
+pub fn supported_features() -> BTreeMap<String, VersionRange> {
     SUPPORTED.iter().map(|(name, range)| ((*name).to_owned(), *range)).collect()
 }
 

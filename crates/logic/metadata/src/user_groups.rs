@@ -1,7 +1,9 @@
 //! Which nodes apply ACLs for groups of users. Their registrations tell, by features whose only level is 0.
 
+use std::collections::BTreeMap;
+
 use security::GroupSource;
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::{ClusterImage, VersionRange};
 
@@ -40,7 +42,7 @@ impl ClusterImage {
         Some(format!("{nodes} would ignore an ACL for a group: upgrade or unregister such nodes first"))
     }
 
-    fn features_of_nodes(&self) -> impl Iterator<Item = (&str, NodeId, &SortedMap<String, VersionRange>)> {
+    fn features_of_nodes(&self) -> impl Iterator<Item = (&str, NodeId, &BTreeMap<String, VersionRange>)> {
         let brokers = self.brokers().map(|it| ("broker", it.id, &it.supported_features));
         brokers.chain(self.controllers().map(|it| ("controller", it.id, &it.supported_features)))
     }

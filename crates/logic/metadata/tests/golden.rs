@@ -1,6 +1,7 @@
 //! A metadata log of Apache Kafka 4.4.0 and its snapshots (`conformance/golden/metadata.py`): the log replays to the
 //! state of each snapshot, and records and snapshots are encoded to the same bytes.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 
 use bytes::Bytes;
@@ -8,7 +9,7 @@ use metadata::{
     ImageLoader, MetadataImage, MetadataRecord, MetadataVersion, Provenance, decode_record, encode_record,
 };
 use record::{AnyBatch, Batches, Limits};
-use types::{Offset, SortedMap};
+use types::Offset;
 
 const LOG: &[u8] = include_bytes!("../testdata/log.gz");
 
@@ -134,8 +135,8 @@ fn replayed_if_settled(log: &[(Offset, MetadataRecord)], end: Offset) -> Option<
 
 /// Records as text, each with its number of occurrences. Kafka writes the lists of a registration in no particular
 /// order.
-fn spelled(records: impl Iterator<Item = MetadataRecord>) -> SortedMap<String, usize> {
-    let mut spelled = SortedMap::new();
+fn spelled(records: impl Iterator<Item = MetadataRecord>) -> BTreeMap<String, usize> {
+    let mut spelled = BTreeMap::new();
     for mut record in records {
         match &mut record {
             MetadataRecord::RegisterBroker(record) => {

@@ -1,8 +1,9 @@
 //! The rate of events, such as new connections, for each key that has a limit (KIP-612).
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use types::{SampleWindows, Samples, SortedMap};
+use types::{SampleWindows, Samples};
 
 use crate::wait::wait;
 
@@ -13,7 +14,7 @@ const FEW: usize = 64;
 #[derive(Clone, Debug)]
 pub struct EventRates<K> {
     windows: SampleWindows,
-    rates: SortedMap<K, Samples>,
+    rates: BTreeMap<K, Samples>,
     /// How many there may be before the next look for those that can go.
     count_max: usize,
 }
@@ -21,7 +22,7 @@ pub struct EventRates<K> {
 impl<K: Ord> EventRates<K> {
     /// No events yet.
     pub fn new(windows: SampleWindows) -> Self {
-        Self { windows, rates: SortedMap::new(), count_max: FEW }
+        Self { windows, rates: BTreeMap::new(), count_max: FEW }
     }
 
     /// Notes an event, and returns how long to wait until there were no more than `bound` a second: at most one window, as in

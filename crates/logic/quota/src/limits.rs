@@ -1,6 +1,6 @@
 //! Which limit applies to a client.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::Client;
 
@@ -23,7 +23,7 @@ pub enum QuotaKey {
 /// of them by name before the default.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Limits {
-    users: SortedMap<Box<str>, UserLimits>,
+    users: BTreeMap<Box<str>, UserLimits>,
     default_user: UserLimits,
     without_user: UserLimits,
 }
@@ -33,7 +33,7 @@ pub struct Limits {
 struct UserLimits {
     /// For all clients together.
     all_clients: Option<f64>,
-    clients: SortedMap<Box<str>, f64>,
+    clients: BTreeMap<Box<str>, f64>,
     /// For each client that has no limit of its own.
     default_client: Option<f64>,
 }
@@ -63,7 +63,7 @@ impl Limits {
     /// default of a type. Entities of other types are ignored.
     pub fn new<'a>(
         key: QuotaKey,
-        quotas: impl Iterator<Item = (&'a SortedMap<String, Option<String>>, &'a SortedMap<String, f64>)>,
+        quotas: impl Iterator<Item = (&'a BTreeMap<String, Option<String>>, &'a BTreeMap<String, f64>)>,
     ) -> Self {
         let mut limits = Self::default();
         for (entity, values) in quotas {
@@ -129,9 +129,9 @@ pub(crate) mod tests {
             .map(|(user, client_id, bound)| {
                 let parts = [("user", *user), ("client-id", *client_id)].into_iter();
                 let parts = parts.filter(|(_, name)| !name.is_empty());
-                let entity: SortedMap<_, _> =
+                let entity: BTreeMap<_, _> =
                     parts.map(|(kind, name)| (kind.to_owned(), named(name))).collect();
-                (entity, SortedMap::from([("producer_byte_rate".to_owned(), *bound)]))
+                (entity, BTreeMap::from([("producer_byte_rate".to_owned(), *bound)]))
             })
             .collect();
         Limits::new(QuotaKey::Producer, quotas.iter().map(|(entity, values)| (entity, values)))
@@ -190,9 +190,9 @@ pub(crate) mod tests {
 
     #[test]
     fn limits_of_addresses_and_other_keys_are_not_limits_of_clients() {
-        let quotas = SortedMap::from([("connection_creation_rate".to_owned(), 1.0)]);
-        let address = SortedMap::from([("ip".to_owned(), None)]);
-        let user = SortedMap::from([("user".to_owned(), None)]);
+        let quotas = BTreeMap::from([("connection_creation_rate".to_owned(), 1.0)]);
+        let address = BTreeMap::from([("ip".to_owned(), None)]);
+        let user = BTreeMap::from([("user".to_owned(), None)]);
         let quotas = [(&address, &quotas), (&user, &quotas)];
         assert!(Limits::new(QuotaKey::Consumer, quotas.into_iter()).is_empty());
     }

@@ -1,7 +1,7 @@
 //! Measurements by user and client id. Those that have nothing left to say are dropped, so that clients which invent ids cost memory for a
 //! moment only.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::Client;
 
@@ -11,7 +11,7 @@ const FEW: usize = 64;
 /// A measurement for each group of clients that share a limit.
 #[derive(Clone, Debug)]
 pub(crate) struct Meters<M> {
-    by_user: SortedMap<Box<str>, SortedMap<Box<str>, M>>,
+    by_user: BTreeMap<Box<str>, BTreeMap<Box<str>, M>>,
     count: usize,
     /// How many there may be before the next look for those that can go.
     count_max: usize,
@@ -19,7 +19,7 @@ pub(crate) struct Meters<M> {
 
 impl<M> Default for Meters<M> {
     fn default() -> Self {
-        Self { by_user: SortedMap::new(), count: 0, count_max: FEW }
+        Self { by_user: BTreeMap::new(), count: 0, count_max: FEW }
     }
 }
 
@@ -51,7 +51,7 @@ impl<M: Default> Meters<M> {
             clients.retain(|_, meter| is_needed(meter));
             !clients.is_empty()
         });
-        self.count = self.by_user.values().map(SortedMap::len).sum();
+        self.count = self.by_user.values().map(BTreeMap::len).sum();
         self.count_max = (2 * self.count).max(FEW);
     }
 }

@@ -1,6 +1,8 @@
 //! The state that results from the control records of the metadata log: voter sets and versions, by offset.
 
-use types::{NodeId, Offset, SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{NodeId, Offset};
 
 use crate::{ControlRecord, KRaftVersion, VoterSet};
 
@@ -12,11 +14,11 @@ pub struct ControlRecordsState {
     static_voters: VoterSet,
     /// Voter sets by the offset of their record; those of a snapshot have the last offset that it contains, −1 for the
     /// snapshot that formatting creates.
-    voters: SortedMap<Offset, VoterSet>,
+    voters: BTreeMap<Offset, VoterSet>,
     /// Versions by the offset of their record.
-    kraft_versions: SortedMap<Offset, KRaftVersion>,
+    kraft_versions: BTreeMap<Offset, KRaftVersion>,
     /// The voters that each leader knew, by the offset of the record that opens its epoch.
-    known_to_leaders: SortedMap<Offset, SortedSet<NodeId>>,
+    known_to_leaders: BTreeMap<Offset, BTreeSet<NodeId>>,
 }
 
 /// A `kraft.version` in the log that this node does not support.
@@ -124,7 +126,7 @@ impl ControlRecordsState {
 }
 
 /// Drops entries before `offset`, except the last of them, which is still valid at `offset`.
-fn forget_before<T>(history: &mut SortedMap<Offset, T>, offset: Offset) {
+fn forget_before<T>(history: &mut BTreeMap<Offset, T>, offset: Offset) {
     if let Some(in_force) = history.range(..=offset).next_back().map(|(known, _)| *known) {
         *history = history.split_off(&in_force);
     }

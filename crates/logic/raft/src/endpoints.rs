@@ -1,6 +1,6 @@
 //! The endpoints of a voter.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 /// A host and port.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -22,7 +22,7 @@ impl std::fmt::Display for Endpoint {
 
 /// A voter's endpoints by the name of the controller listener.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Endpoints(SortedMap<String, Endpoint>);
+pub struct Endpoints(BTreeMap<String, Endpoint>);
 
 impl Endpoints {
     /// One endpoint on one listener.

@@ -1,6 +1,8 @@
 //! The votes of one election.
 
-use types::{NodeId, SortedMap};
+use std::collections::BTreeMap;
+
+use types::NodeId;
 
 use crate::VoterSet;
 
@@ -8,7 +10,7 @@ use crate::VoterSet;
 #[derive(Clone, Debug)]
 pub(crate) struct EpochElection {
     /// `None` until the voter has answered.
-    votes: SortedMap<NodeId, Option<Vote>>,
+    votes: BTreeMap<NodeId, Option<Vote>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

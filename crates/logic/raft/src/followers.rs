@@ -1,6 +1,8 @@
 //! The progress of the replicas that fetch from this leader, for DescribeQuorum.
 
-use types::{Offset, SortedMap};
+use std::collections::BTreeMap;
+
+use types::Offset;
 
 use crate::ReplicaKey;
 
@@ -19,7 +21,7 @@ pub struct FollowerState {
 
 /// Every replica that has fetched recently.
 #[derive(Clone, Debug, Default)]
-pub struct Followers(SortedMap<ReplicaKey, FollowerState>);
+pub struct Followers(BTreeMap<ReplicaKey, FollowerState>);
 
 /// A replica that has not fetched for so long is no longer listed (as in Kafka).
 const SESSION_MS: i64 = 300_000;

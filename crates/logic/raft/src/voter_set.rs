@@ -1,9 +1,10 @@
 //! The voters of the metadata quorum.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use protocol::records::voters_record::{self, VotersRecord};
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::{Endpoint, Endpoints, ReplicaKey};
 
@@ -20,7 +21,7 @@ pub struct VoterNode {
 
 /// The voters by node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct VoterSet(SortedMap<NodeId, VoterNode>);
+pub struct VoterSet(BTreeMap<NodeId, VoterNode>);
 
 impl VoterSet {
     /// The voters that `controller.quorum.voters` lists, each with its endpoint on the first controller listener.

@@ -2,10 +2,11 @@
 //!
 //! A node with a loopback address leads only if no other node may, because other machines cannot forward writes to it.
 
+use std::collections::BTreeSet;
+
 use core::net::IpAddr;
 
 use schemas::json::Json;
-use types::SortedSet;
 
 use crate::json::{Malformed, ToJson, object, optional, present, required};
 
@@ -119,7 +120,7 @@ impl Assignment {
             (Election::Sticky, Some(only), None) => Some(only),
             _ => eligible().min_by_key(|(_, node)| (node.url(), !node.leader)),
         };
-        let urls: SortedSet<_> = reachable().map(Identity::url).collect();
+        let urls: BTreeSet<_> = reachable().map(Identity::url).collect();
         Self { duplicate_urls: urls.len() < reachable().count(), leader: leader.cloned() }
     }
 

@@ -1,11 +1,11 @@
 //! The rule by which a broker accepts a key or a value: it has a schema id that is registered under a subject of the topic.
 //! Neither the schema nor the data is parsed.
 
+use std::collections::BTreeSet;
 use std::{fmt, iter};
 
 use config::SubjectStrategy;
 use schemas::payload::{KEY_HEADER, Payload, PayloadError, SchemaId, VALUE_HEADER};
-use types::SortedSet;
 
 use crate::entities::{Guid, Subject};
 use crate::state::Registry;
@@ -46,7 +46,7 @@ pub struct IdCheck {
     subjects: Subjects,
     /// Most batches have a single id, and need no set.
     first_accepted: Option<SchemaId>,
-    further_accepted: SortedSet<SchemaId>,
+    further_accepted: BTreeSet<SchemaId>,
 }
 
 impl Default for SchemaIds {
@@ -100,7 +100,7 @@ impl IdCheck {
             SubjectStrategy::TopicRecord => Subjects::Prefixed([topic, "-"].concat()),
             SubjectStrategy::Record => Subjects::Prefixed(String::new()),
         };
-        Self { header, part, subjects, first_accepted: None, further_accepted: SortedSet::new() }
+        Self { header, part, subjects, first_accepted: None, further_accepted: BTreeSet::new() }
     }
 
     /// Checks a key or a value; null passes. `header` is the value of the record's last header with the name [`Self::header`].

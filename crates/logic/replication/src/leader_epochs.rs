@@ -1,11 +1,13 @@
 //! Where each leader epoch began in this partition's log (KIP-101, KIP-279, KIP-320).
 
-use types::{LeaderEpoch, Offset, SortedMap};
+use std::collections::BTreeMap;
+
+use types::{LeaderEpoch, Offset};
 
 /// The first offset of each leader epoch that the log still holds. Epochs and offsets both strictly increase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaderEpochs {
-    starts: SortedMap<LeaderEpoch, Offset>,
+    starts: BTreeMap<LeaderEpoch, Offset>,
 }
 
 /// The answer to "where does this epoch end?".

@@ -1,6 +1,8 @@
 //! The requests to a shard of the share coordinator, and the replies.
 
-use types::{ErrorCode, LeaderEpoch, Offset, SortedSet, Uuid};
+use std::collections::BTreeSet;
+
+use types::{ErrorCode, LeaderEpoch, Offset, Uuid};
 
 use crate::{SharePartitionKey, ShareState};
 
@@ -44,7 +46,7 @@ pub struct ReadSummary;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Maintain {
     /// Topics that no longer exist.
-    pub deleted_topics: SortedSet<Uuid>,
+    pub deleted_topics: BTreeSet<Uuid>,
 }
 
 /// The answer to [`Maintain`].

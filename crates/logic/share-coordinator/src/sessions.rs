@@ -1,8 +1,9 @@
 //! Share sessions: the partitions that a member fetches from one broker, and the order of its requests.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{SortedMap, SortedSet, TopicIdPartition};
+use types::TopicIdPartition;
 
 /// The epoch of the request that opens a session.
 pub const OPEN_EPOCH: i32 = 0;
@@ -42,7 +43,7 @@ struct Session {
     epoch: i32,
     /// The id of the connection that has opened the session.
     connection: u64,
-    partitions: SortedSet<TopicIdPartition>,
+    partitions: BTreeSet<TopicIdPartition>,
     /// The number of fetches so far, which decides the partition that is read first.
     turn: usize,
 }
@@ -50,7 +51,7 @@ struct Session {
 /// The share sessions of a broker.
 #[derive(Debug)]
 pub struct Sessions {
-    sessions: SortedMap<ShareMember, Session>,
+    sessions: BTreeMap<ShareMember, Session>,
     sessions_max: usize,
     partitions: usize,
 }
@@ -58,7 +59,7 @@ pub struct Sessions {
 impl Sessions {
     /// `sessions_max` is `group.share.max.share.sessions`.
     pub fn new(sessions_max: usize) -> Self {
-        Self { sessions: SortedMap::new(), sessions_max, partitions: 0 }
+        Self { sessions: BTreeMap::new(), sessions_max, partitions: 0 }
     }
 
     /// Opens, replaces or continues a session for a ShareFetch. Returns the partitions to read; the list is rotated by one with each fetch.
@@ -81,7 +82,7 @@ impl Sessions {
         }
         if epoch == OPEN_EPOCH {
             self.sessions
-                .insert(member.clone(), Session { epoch, connection, partitions: SortedSet::new(), turn: 0 });
+                .insert(member.clone(), Session { epoch, connection, partitions: BTreeSet::new(), turn: 0 });
         }
         let session = advanced(&mut self.sessions, member, epoch)?;
         if epoch == CLOSE_EPOCH {
@@ -149,7 +150,7 @@ impl Sessions {
 
 /// Checks the epoch of a request, and advances the member's session to the next epoch.
 fn advanced<'a>(
-    sessions: &'a mut SortedMap<ShareMember, Session>,
+    sessions: &'a mut BTreeMap<ShareMember, Session>,
     member: &ShareMember,
     epoch: i32,
 ) -> Result<&'a mut Session, SessionError> {

@@ -2,10 +2,12 @@
 
 mod progress;
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::{
     CoordinatorRecord, MalformedRecord, Now, Shard, Step, Token, Uncommitted, Written, fit_into_batch,
 };
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap, SortedSet, Uuid};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
 
 use crate::record::{Snapshot, StateRecord};
 use crate::state::combine;
@@ -41,7 +43,7 @@ struct Entry {
 #[derive(Debug)]
 pub struct ShareShard {
     settings: ShareSettings,
-    entries: SortedMap<SharePartitionKey, Entry>,
+    entries: BTreeMap<SharePartitionKey, Entry>,
     previous: Uncommitted<(SharePartitionKey, Option<Entry>)>,
     /// The end of the log.
     end: Offset,
@@ -59,13 +61,13 @@ struct Call<'a> {
 impl ShareShard {
     /// An empty shard.
     pub fn new(settings: ShareSettings) -> Self {
-        let entries = SortedMap::new();
+        let entries = BTreeMap::new();
         let previous = Uncommitted::default();
         Self { settings, entries, previous, end: Offset(0), has_grown: false, batch_bytes_max: usize::MAX }
     }
 
     /// The topics for which the shard has state.
-    pub fn topics(&self) -> SortedSet<Uuid> {
+    pub fn topics(&self) -> BTreeSet<Uuid> {
         self.entries.keys().map(|key| key.partition.topic_id).collect()
     }
 

@@ -1,7 +1,9 @@
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::Ask;
 use io::Entropy;
 use testkit::coordinator::FaultyCoordinator;
-use types::{LeaderEpoch, Offset, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::*;
 
@@ -87,7 +89,7 @@ fn the_pruned_log_has_the_same_state() {
     coordinator.reload(new_shard);
     assert_eq!([0, 1].map(|index| state(&mut coordinator, index).unwrap()), before);
 
-    assert_eq!(coordinator.ask(Maintain { deleted_topics: SortedSet::from([TOPIC]) }), from(13));
+    assert_eq!(coordinator.ask(Maintain { deleted_topics: BTreeSet::from([TOPIC]) }), from(13));
     assert_eq!(state(&mut coordinator, 0), Err(StateError::NotInitialized));
 }
 
@@ -96,15 +98,15 @@ fn the_pruned_log_has_the_same_state() {
 struct Known {
     /// The last state epoch whose initialization was answered.
     epoch: i32,
-    asked: SortedSet<(i32, i64)>,
-    answered: SortedSet<(i32, i64)>,
+    asked: BTreeSet<(i32, i64)>,
+    answered: BTreeSet<(i32, i64)>,
 }
 
 impl Known {
     fn check(&self, state: &ShareState) {
         assert!(state.state_epoch >= self.epoch, "an initialization is lost: {state:?}");
         let offsets = state.batches.iter().flat_map(|it| it.first_offset..=it.last_offset);
-        let stored: SortedSet<_> = offsets.map(|offset| (state.state_epoch, offset)).collect();
+        let stored: BTreeSet<_> = offsets.map(|offset| (state.state_epoch, offset)).collect();
         assert!(stored.is_subset(&self.asked), "a write of another epoch is in {state:?}");
         let lost = self.answered.difference(&stored).find(|(epoch, _)| *epoch == state.state_epoch);
         assert_eq!(lost, None, "an answered write is not in {state:?}");
@@ -117,7 +119,7 @@ fn what_was_answered_survives_failed_appends_lost_leaders_and_pruning() {
         let dice = Entropy::from_seed(seed);
         let mut coordinator = leading();
         let mut known = <[Known; 3]>::default();
-        let mut waiting = SortedMap::new();
+        let mut waiting = BTreeMap::new();
         let mut pruned = Offset(0);
         (0..3).for_each(|index| coordinator.ask(initialize(index, 0)).unwrap());
         for step in 1..=500 {

@@ -1,6 +1,8 @@
 //! The durable state of a share partition.
 
-use types::{LeaderEpoch, Offset, SortedMap};
+use std::collections::BTreeMap;
+
+use types::{LeaderEpoch, Offset};
 
 /// Adjacent records in the same state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +100,7 @@ pub(crate) fn combine(batches: impl IntoIterator<Item = StateBatch>, start: Offs
         }
     }
     borders.sort_unstable();
-    let mut open = SortedMap::<(i16, i8), i32>::new();
+    let mut open = BTreeMap::<(i16, i8), i32>::new();
     let mut combined = Vec::<StateBatch>::new();
     for (&(offset, rank, step), &(next, ..)) in borders.iter().zip(borders.iter().skip(1)) {
         let count = open.entry(rank).or_default();

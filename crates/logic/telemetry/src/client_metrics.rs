@@ -1,6 +1,8 @@
 //! The newest values that clients have reported.
 
-use types::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use types::Uuid;
 
 use crate::ClientTraits;
 use crate::names::{label_name, metric_name};
@@ -25,7 +27,7 @@ const OWN_LABELS: [&str; 2] = ["client_id", "client_instance_id"];
 /// The values of every client that has reported.
 #[derive(Debug, Default)]
 pub struct ClientMetrics {
-    clients: SortedMap<Uuid, Client>,
+    clients: BTreeMap<Uuid, Client>,
     series: usize,
     dropped: u64,
 }
@@ -38,7 +40,7 @@ struct Client {
     traits: ClientTraits,
     /// In the order of [`PROPERTIES`]; empty if the client does not have it.
     properties: [String; PROPERTIES.len()],
-    series: SortedMap<SeriesKey, (SeriesKind, f64)>,
+    series: BTreeMap<SeriesKey, (SeriesKind, f64)>,
     expires_ms: i64,
 }
 
@@ -92,7 +94,7 @@ impl ClientMetrics {
         let client = self.clients.entry(id).or_insert_with(|| Client {
             traits: client.clone(),
             properties: Default::default(),
-            series: SortedMap::new(),
+            series: BTreeMap::new(),
             expires_ms: 0,
         });
         client.expires_ms = now_ms.saturating_add(keep_ms);
@@ -157,7 +159,7 @@ impl Reader for Recording<'_> {
 
     fn point(&mut self, point: &Point<'_>) {
         let kind = if point.movement.is_monotonic { SeriesKind::Counter } else { SeriesKind::Gauge };
-        let mut labels = SortedMap::new();
+        let mut labels = BTreeMap::new();
         let mut bytes = 0;
         for (name, value) in point.attributes.iter() {
             let name = label_name(name);

@@ -3,10 +3,11 @@
 //! The answers are those of Kafka's ClientMetricsManager, with a receiver of metrics configured. Times are milliseconds since an
 //! origin that the caller chooses.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use types::Uuid;
 use types::java_order::hash_of_id;
-use types::{SortedMap, Uuid};
 
 use crate::java_order::{place_in_map, sort_as_grown_set};
 use crate::{ClientTraits, Subscription};
@@ -87,12 +88,12 @@ pub enum Refusal {
 #[derive(Debug)]
 pub struct Instances<C> {
     settings: TelemetrySettings,
-    subscriptions: SortedMap<String, Subscription>,
+    subscriptions: BTreeMap<String, Subscription>,
     /// Increases with every change of `subscriptions`.
     version: u64,
-    instances: SortedMap<Uuid, Instance<C>>,
+    instances: BTreeMap<Uuid, Instance<C>>,
     /// The ids of `instances` by their last use.
-    by_use: SortedMap<u64, Uuid>,
+    by_use: BTreeMap<u64, Uuid>,
     uses: u64,
 }
 
@@ -117,10 +118,10 @@ impl<C: Connection> Instances<C> {
     pub fn new(settings: TelemetrySettings) -> Self {
         Self {
             settings,
-            subscriptions: SortedMap::new(),
+            subscriptions: BTreeMap::new(),
             version: 0,
-            instances: SortedMap::new(),
-            by_use: SortedMap::new(),
+            instances: BTreeMap::new(),
+            by_use: BTreeMap::new(),
             uses: 0,
         }
     }

@@ -1,10 +1,11 @@
 //! Scenarios with the answers of Apache Kafka (`conformance/golden/telemetry/Subscriptions.java`).
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use config::ClientMetricsSubscription;
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use crate::*;
 
@@ -36,7 +37,7 @@ fn client(number: usize) -> ClientTraits {
 fn subscription(interval: &str, metrics: &str, matching: &str) -> Option<Subscription> {
     let settings = [("interval.ms", interval), ("metrics", metrics), ("match", matching)];
     let settings = settings.into_iter().filter(|(_, value)| !value.is_empty());
-    let settings: SortedMap<_, _> = settings.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+    let settings: BTreeMap<_, _> = settings.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
     (!settings.is_empty()).then(|| Subscription::new(ClientMetricsSubscription::new(&settings)).0)
 }
 

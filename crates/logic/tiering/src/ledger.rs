@@ -1,10 +1,11 @@
 //! The ledger: the segments in remote storage, built from the events of one partition of `__remote_log_metadata`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use types::{Offset, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{Offset, TopicIdPartition, Uuid};
 
 use crate::records::Remark;
 use crate::records::{Change, Event};
@@ -16,7 +17,7 @@ const LATE_MS_MAX: i64 = 7 * 24 * 3_600_000;
 /// The remote segments of all partitions whose events are in one partition of `__remote_log_metadata`.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
-    tiers: SortedMap<TopicIdPartition, Tier>,
+    tiers: BTreeMap<TopicIdPartition, Tier>,
     /// The number of finished copies so far.
     finished: u64,
 }
@@ -24,10 +25,10 @@ pub struct Ledger {
 /// The remote segments of one partition. Segments may overlap, and may belong to logs that have diverged.
 #[derive(Clone, Debug, Default)]
 pub struct Tier {
-    entries: SortedMap<(Offset, Uuid), Entry>,
-    starts: SortedMap<Uuid, Offset>,
+    entries: BTreeMap<(Offset, Uuid), Entry>,
+    starts: BTreeMap<Uuid, Offset>,
     /// The keys of `entries` by their [`reach`], so that a wide segment does not lengthen the search among the narrow ones.
-    by_reach: SortedMap<i64, SortedSet<(Offset, Uuid)>>,
+    by_reach: BTreeMap<i64, BTreeSet<(Offset, Uuid)>>,
     /// Segments that were deleted before their copy had finished, each with the time of the deletion.
     pub(crate) abandoned: Vec<(Arc<RemoteSegment>, i64)>,
 }
@@ -46,9 +47,9 @@ pub struct Entry {
 }
 
 static NO_TIER: Tier = Tier {
-    entries: SortedMap::new(),
-    starts: SortedMap::new(),
-    by_reach: SortedMap::new(),
+    entries: BTreeMap::new(),
+    starts: BTreeMap::new(),
+    by_reach: BTreeMap::new(),
     abandoned: Vec::new(),
 };
 

@@ -1,6 +1,8 @@
 //! How a leader replaces a segment that the store has lost.
 
-use types::{Offset, SortedSet, Uuid};
+use std::collections::BTreeSet;
+
+use types::{Offset, Uuid};
 
 use crate::lineage::Lineage;
 use crate::segment::RemoteSegment;
@@ -20,7 +22,7 @@ impl Lineage<'_> {
     pub fn repair(
         &self,
         lost: &RemoteSegment,
-        missing: &SortedSet<Uuid>,
+        missing: &BTreeSet<Uuid>,
         log_start: Offset,
         local_start: Offset,
     ) -> Option<Repair> {

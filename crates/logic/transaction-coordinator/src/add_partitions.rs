@@ -1,7 +1,9 @@
 //! AddPartitionsToTxn: partitions join a transaction, and the first ones begin it.
 
+use std::collections::BTreeSet;
+
 use coordinator::Now;
-use types::{SortedSet, TopicPartition, TransactionVersion};
+use types::{TopicPartition, TransactionVersion};
 
 use crate::shard::{DECISION_BYTES, TransactionStep, validate_version};
 use crate::{Producer, TransactionError, TransactionShard, TransactionState};
@@ -14,7 +16,7 @@ pub struct AddPartitions {
     /// The producer.
     pub producer: Producer,
     /// The partitions to add. The caller has checked that they exist.
-    pub partitions: SortedSet<TopicPartition>,
+    pub partitions: BTreeSet<TopicPartition>,
     /// V2 if the client supports it, as the version of the request shows (AddPartitionsToTxn 4 and above), else V0.
     pub client_version: TransactionVersion,
     /// The cluster's `transaction.version`.

@@ -1,10 +1,11 @@
 //! A shard and its log, for tests. After every request, replaying the log gives the same shard.
 
 use coordinator::{CoordinatorRecord, Now, Shard, Token};
+use std::collections::{BTreeMap, BTreeSet};
 pub(crate) use testkit::coordinator::at;
+
 use testkit::coordinator::replayed;
 use types::{LeaderEpoch, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
-use types::{SortedMap, SortedSet};
 
 use crate::{
     AddPartitions, Decision, Due, DueMarkers, EndTransaction, InitProducerId, MarkersWritten, Producer,
@@ -24,7 +25,7 @@ pub(crate) fn producer(id: i64, epoch: i16) -> Producer {
     Producer { id: ProducerId(id), epoch: ProducerEpoch(epoch) }
 }
 
-pub(crate) fn partitions(indexes: impl IntoIterator<Item = i32>) -> SortedSet<TopicPartition> {
+pub(crate) fn partitions(indexes: impl IntoIterator<Item = i32>) -> BTreeSet<TopicPartition> {
     indexes.into_iter().map(|index| TopicPartition::new("topic", index)).collect()
 }
 
@@ -40,7 +41,7 @@ pub(crate) struct Fixture {
     next_token: u64,
     next_producer_id: i64,
     /// The replies so far.
-    pub(crate) replies: SortedMap<Token, TransactionReply>,
+    pub(crate) replies: BTreeMap<Token, TransactionReply>,
 }
 
 impl Fixture {
@@ -61,7 +62,7 @@ impl Fixture {
             now: at(0),
             next_token: 0,
             next_producer_id: 1_000,
-            replies: SortedMap::new(),
+            replies: BTreeMap::new(),
         };
         fixture.reload();
         fixture

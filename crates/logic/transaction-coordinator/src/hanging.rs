@@ -12,8 +12,10 @@
 //! | the same epoch, and an end later than the records: the log has lost the marker | may begin a new transaction | a marker with the known decision |
 //! | the same epoch, or an earlier one: it has lost the latest | may continue, and could get a false success | the partition joins the transaction, which is aborted: the client is fenced, and no epoch is used twice |
 
+use std::collections::BTreeMap;
+
 use coordinator::Now;
-use types::{LeaderEpoch, ProducerId, SortedMap, TopicPartition, TransactionVersion};
+use types::{LeaderEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::shard::TransactionStep;
 use crate::{Decision, Producer, Transaction, TransactionError, TransactionShard};
@@ -85,7 +87,7 @@ impl TransactionShard {
     /// The shard's view of each of these; `None` if no transactional id here has or had the producer id.
     pub fn known_transactions(&self, open: &[OpenInLog]) -> Vec<Option<KnownTransaction>> {
         let mut known: Vec<Option<KnownTransaction>> = vec![None; open.len()];
-        let mut by_producer: SortedMap<ProducerId, Vec<usize>> = SortedMap::new();
+        let mut by_producer: BTreeMap<ProducerId, Vec<usize>> = BTreeMap::new();
         for (at, open) in open.iter().enumerate() {
             by_producer.entry(open.producer.id).or_default().push(at);
         }

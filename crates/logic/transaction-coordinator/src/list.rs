@@ -1,8 +1,10 @@
 //! ListTransactions, for one shard (KIP-664, KIP-994). The caller applies patterns of ids (KIP-1152,
 //! [`crate::IdPattern`]) to the result, because matching may take time, and must not block other requests.
 
+use std::collections::BTreeSet;
+
 use coordinator::Now;
-use types::{ProducerId, SortedSet};
+use types::ProducerId;
 
 use crate::{Transaction, TransactionShard, TransactionState};
 
@@ -15,7 +17,7 @@ pub struct ListTransactions {
     /// In one of the states.
     pub states: StateFilter,
     /// Of one of the producers.
-    pub producer_ids: SortedSet<ProducerId>,
+    pub producer_ids: BTreeSet<ProducerId>,
     /// Whose transaction began more than so many milliseconds ago; a negative value accepts all. As in Kafka, those
     /// that never began one are accepted, too.
     pub longer_than_ms: i64,
@@ -25,9 +27,9 @@ pub struct ListTransactions {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StateFilter {
     /// `None` if the request has no names.
-    wanted: Option<SortedSet<TransactionState>>,
+    wanted: Option<BTreeSet<TransactionState>>,
     /// Unknown names.
-    unknown: SortedSet<String>,
+    unknown: BTreeSet<String>,
 }
 
 impl StateFilter {
@@ -46,7 +48,7 @@ impl StateFilter {
     }
 
     /// The unknown names.
-    pub fn into_unknown(self) -> SortedSet<String> {
+    pub fn into_unknown(self) -> BTreeSet<String> {
         self.unknown
     }
 

@@ -68,7 +68,7 @@ fn filters_are_all_to_be_passed() {
     let unknown = by_state(&["Ongoing", "ongoing", "Nothing"]);
     assert_eq!(list(&mut fixture, unknown), (vec!["open".into()], vec!["Nothing".into(), "ongoing".into()]));
     assert_eq!(list(&mut fixture, by_state(&["Dead"])), (none.clone(), none.clone()));
-    let producer_ids = SortedSet::from([producers[1].id, producers[2].id, ProducerId(5)]);
+    let producer_ids = BTreeSet::from([producers[1].id, producers[2].id, ProducerId(5)]);
     let by_producer = ListTransactions { producer_ids, ..all() };
     assert_eq!(list(&mut fixture, by_producer.clone()).0, ["commit", "open"]);
     let both = ListTransactions { states: states(&["Ongoing"]), ..by_producer };

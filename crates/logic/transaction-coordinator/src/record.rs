@@ -4,12 +4,14 @@
 //! ids before and after, and the client's transaction version (KIP-890). Records of other types, and values of newer
 //! versions, are skipped, as in Kafka.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, MalformedRecord};
 use protocol::records::transaction_log_key::TransactionLogKey;
 use protocol::records::transaction_log_value::{PartitionsSchema, TransactionLogValue};
 use protocol::{DecodeError, Reader, Writer};
-use types::{ProducerEpoch, ProducerId, SortedSet, TopicName, TopicPartition, TransactionVersion};
+use types::{ProducerEpoch, ProducerId, TopicName, TopicPartition, TransactionVersion};
 
 use crate::{Producer, Transaction, TransactionState};
 
@@ -64,7 +66,7 @@ fn transaction(value: TransactionLogValue) -> Result<Transaction, MalformedRecor
         .ok_or_else(|| malformed(format!("there is no state {}", value.transaction_status)))?;
     let client_version = TransactionVersion::from_level(value.client_transaction_version)
         .ok_or_else(|| malformed(format!("there is no version {}", value.client_transaction_version)))?;
-    let mut partitions = SortedSet::new();
+    let mut partitions = BTreeSet::new();
     if state != TransactionState::Empty {
         let topics =
             value.transaction_partitions.ok_or_else(|| malformed("it has no partitions".to_owned()))?;

@@ -49,7 +49,7 @@ fn lines() -> impl Iterator<Item = (TransactionVersion, CoordinatorRecord, Strin
 
 #[test]
 fn records_are_read_in_every_state_and_version_and_written_as_kafka_writes_them() {
-    let mut seen = types::SortedSet::new();
+    let mut seen = std::collections::BTreeSet::new();
     for (version, record, id, columns) in lines() {
         if record.value.is_none() {
             assert_eq!(LogRecord::read(&record), Ok(LogRecord::Tombstone(id.clone())));
@@ -61,7 +61,7 @@ fn records_are_read_in_every_state_and_version_and_written_as_kafka_writes_them(
         assert_eq!(read, Ok(LogRecord::Transaction(id.clone(), Box::new(expected.clone()))), "{columns:?}");
         seen.insert((version, expected.state));
         let written = transaction_record(&id, &expected, version);
-        let topics: types::SortedSet<_> = expected.partitions.iter().map(|it| &it.topic).collect();
+        let topics: std::collections::BTreeSet<_> = expected.partitions.iter().map(|it| &it.topic).collect();
         let are_sorted = |it: &CoordinatorRecord| LogRecord::read(it) == read && it.size() == record.size();
         // Kafka writes topics, and the partitions of each, in the order of a hash table.
         assert!(if topics.len() < 2 { written == record } else { are_sorted(&written) }, "{columns:?}");

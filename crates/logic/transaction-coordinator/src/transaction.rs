@@ -1,7 +1,9 @@
 //! The stored state of a transactional id, and its transitions: each is a function from one state to the next.
 
+use std::collections::BTreeSet;
+
 use coordinator::Now;
-use types::{ProducerEpoch, ProducerId, SortedSet, TopicPartition, TransactionVersion};
+use types::{ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::{Decision, TransactionError, TransactionState};
 
@@ -43,7 +45,7 @@ pub struct Transaction {
     /// The transaction timeout; `i32::MAX` if an external coordinator decides (KIP-939).
     pub timeout_ms: i32,
     /// The partitions of the transaction, until it is complete.
-    pub partitions: SortedSet<TopicPartition>,
+    pub partitions: BTreeSet<TopicPartition>,
     /// When the transaction began, also after its end; −1 if there was none. Milliseconds since 1970.
     pub started_at_ms: i64,
     /// When its last record was written. Milliseconds since 1970.
@@ -62,7 +64,7 @@ impl Transaction {
             next_producer_id: ProducerId::NONE,
             last_epoch: ProducerEpoch::NONE,
             timeout_ms,
-            partitions: SortedSet::new(),
+            partitions: BTreeSet::new(),
             started_at_ms: -1,
             updated_at_ms: now.clock_ms,
             client_version: TransactionVersion::V0,
@@ -98,7 +100,7 @@ impl Transaction {
     }
 
     /// The next state, with these partitions.
-    fn changed(&self, state: TransactionState, partitions: SortedSet<TopicPartition>, now: Now) -> Self {
+    fn changed(&self, state: TransactionState, partitions: BTreeSet<TopicPartition>, now: Now) -> Self {
         Self {
             state,
             producer: self.producer,
@@ -119,7 +121,7 @@ impl Transaction {
             last_epoch,
             timeout_ms,
             started_at_ms: -1,
-            ..self.changed(TransactionState::Empty, SortedSet::new(), now)
+            ..self.changed(TransactionState::Empty, BTreeSet::new(), now)
         }
     }
 
@@ -161,7 +163,7 @@ impl Transaction {
     /// Adds partitions; the first ones begin the transaction.
     pub(crate) fn with_partitions(
         &self,
-        partitions: &SortedSet<TopicPartition>,
+        partitions: &BTreeSet<TopicPartition>,
         client_version: TransactionVersion,
         now: Now,
     ) -> Self {
@@ -249,7 +251,7 @@ impl Transaction {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,
         };
-        let mut complete = self.changed(state, SortedSet::new(), now);
+        let mut complete = self.changed(state, BTreeSet::new(), now);
         complete.producer = self.producer_when_complete();
         complete.next_producer_id = ProducerId::NONE;
         complete

@@ -1,10 +1,11 @@
 //! The transactional ids of one shard, with indexes by deadline and by missing markers, and the committed states of
 //! those with uncommitted changes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coordinator::{Now, Token, Uncommitted};
-use types::{Offset, SortedMap, SortedSet, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use crate::{Transaction, TransactionState};
 
@@ -14,11 +15,11 @@ pub(crate) type TransactionalId = Arc<str>;
 /// The transactional ids of one shard.
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
-    by_id: SortedMap<TransactionalId, Entry>,
+    by_id: BTreeMap<TransactionalId, Entry>,
     /// Open transactions with a timeout, by deadline; in `uptime_ms`.
-    deadlines: SortedSet<(i64, TransactionalId)>,
+    deadlines: BTreeSet<(i64, TransactionalId)>,
     /// Decided transactions that were not handed out to the driver.
-    to_hand_out: SortedSet<TransactionalId>,
+    to_hand_out: BTreeSet<TransactionalId>,
     /// The earlier state of changed transactional ids; `None` if the id was new.
     befores: Uncommitted<(TransactionalId, Option<Entry>)>,
 }
@@ -51,7 +52,7 @@ pub(crate) enum Progress {
         /// The token with which its markers were handed out.
         handed_out: Option<Token>,
         /// The partitions without a marker.
-        unwritten: SortedSet<TopicPartition>,
+        unwritten: BTreeSet<TopicPartition>,
     },
 }
 
@@ -182,7 +183,7 @@ impl Transactions {
 
     /// All of them, as committed, in order.
     pub(crate) fn iter_committed(&self) -> impl Iterator<Item = (&str, &Transaction)> {
-        let mut committed: SortedMap<&str, Option<&Entry>> = SortedMap::new();
+        let mut committed: BTreeMap<&str, Option<&Entry>> = BTreeMap::new();
         for (id, before) in self.befores.iter() {
             committed.entry(id).or_insert(before.as_ref());
         }

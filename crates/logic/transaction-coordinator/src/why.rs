@@ -33,7 +33,8 @@ impl TransactionShard {
         let entry =
             self.transactions.get(transactional_id).ok_or(TransactionError::TransactionalIdNotFound)?;
         let transaction = &entry.transaction;
-        let listed = |partitions: &types::SortedSet<TopicPartition>| partitions.iter().cloned().collect();
+        let listed =
+            |partitions: &std::collections::BTreeSet<TopicPartition>| partitions.iter().cloned().collect();
         let for_ms = |since_ms: i64| (now.uptime_ms - since_ms).max(0);
         let waits = match &entry.progress {
             Progress::Idle => Vec::new(),

@@ -1,7 +1,7 @@
 //! A broker's settings resolved: its own dynamic ones, over those of all brokers, over the node's file, over Kafka's
 //! defaults (KIP-226).
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::described_config::DescribedConfig;
 use crate::dynamic_key::{DynamicEffect, DynamicKey};
@@ -15,9 +15,9 @@ pub struct BrokerLayers<'a> {
     /// The node's properties file.
     pub properties: &'a Properties,
     /// Dynamic settings for all brokers.
-    pub dynamic_default: &'a SortedMap<String, String>,
+    pub dynamic_default: &'a BTreeMap<String, String>,
     /// Dynamic settings of this broker.
-    pub dynamic_broker: &'a SortedMap<String, String>,
+    pub dynamic_broker: &'a BTreeMap<String, String>,
 }
 
 /// The setting that the controller changes for all brokers, in a cluster that has grown without configuration. Nobody else can
@@ -95,7 +95,7 @@ impl<'a> BrokerLayers<'a> {
             DynamicEffect::AtOnce => None,
             DynamicEffect::Kept(reason) | DynamicEffect::Refused(reason) => Some((name.clone(), reason)),
         };
-        let found: SortedMap<_, _> = names.filter_map(reason).collect();
+        let found: BTreeMap<_, _> = names.filter_map(reason).collect();
         found.into_iter().collect()
     }
 
@@ -103,7 +103,7 @@ impl<'a> BrokerLayers<'a> {
     pub fn entries(&self) -> Vec<DescribedConfig> {
         let effective = self.effective();
         let known = NodeKey::all().filter(|key| !key.is_internal()).map(|key| key.name);
-        let names: SortedMap<&str, ()> =
+        let names: BTreeMap<&str, ()> =
             known.chain(effective.iter().map(|(name, _)| name)).map(|name| (name, ())).collect();
         names.into_keys().map(|name| self.entry(name, &effective)).collect()
     }
@@ -202,8 +202,8 @@ mod tests {
 
     #[test]
     fn the_replication_factor_of_a_cluster_that_has_grown_is_described() {
-        let (properties, none) = (Properties::default(), SortedMap::new());
-        let grown = SortedMap::from([(SET_BY_CONTROLLER.to_owned(), "3".to_owned())]);
+        let (properties, none) = (Properties::default(), BTreeMap::new());
+        let grown = BTreeMap::from([(SET_BY_CONTROLLER.to_owned(), "3".to_owned())]);
         let layers = BrokerLayers { properties: &properties, dynamic_default: &grown, dynamic_broker: &none };
         for entries in [layers.entries(), layers.default_entries()] {
             let entry = entries.iter().find(|entry| entry.name == SET_BY_CONTROLLER).expect("it is listed");

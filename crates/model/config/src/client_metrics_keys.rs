@@ -1,7 +1,8 @@
 //! Every key of a subscription to clients' metrics (KIP-714) of Apache Kafka 4.4.0, and what subscriptions may say.
 
+use std::collections::BTreeMap;
+
 use java_pattern::is_valid_in_java;
-use types::SortedMap;
 use types::spelling::{nearest, or_nearest};
 
 use crate::described_config::DescribedConfig;
@@ -86,7 +87,7 @@ impl ClientMetricsKey {
     /// # Errors
     /// In this order: an unknown key, a value that is not of its key's type, an interval out of bounds, something else than
     /// `name=pattern` to match.
-    pub fn validate(settings: &SortedMap<String, String>) -> Result<(), ClientMetricsError> {
+    pub fn validate(settings: &BTreeMap<String, String>) -> Result<(), ClientMetricsError> {
         if let Some(name) = settings.keys().find(|name| Self::find(name).is_none()) {
             let nearest = nearest(name, KEYS.iter().map(|key| key.key.name));
             return Err(ClientMetricsError::UnknownKey { name: name.clone(), nearest });
@@ -118,11 +119,11 @@ impl ClientMetricsKey {
     }
 
     /// Every effective setting of a subscription, by name. Values that their keys do not take are passed over.
-    pub fn entries(settings: &SortedMap<String, String>) -> Vec<DescribedConfig> {
+    pub fn entries(settings: &BTreeMap<String, String>) -> Vec<DescribedConfig> {
         KEYS.iter().map(|key| key.entry(settings)).collect()
     }
 
-    fn entry(&self, settings: &SortedMap<String, String>) -> DescribedConfig {
+    fn entry(&self, settings: &BTreeMap<String, String>) -> DescribedConfig {
         let name = self.key.name;
         let own = settings.get(name).and_then(|text| self.key.parse(text).ok()).map(|value| shown(&value));
         let synonym = own.clone().map(|value| ConfigSynonym {
@@ -165,7 +166,7 @@ mod tests {
         for line in VERDICTS.lines() {
             let (expected, setting) = line.split_once('\t').expect("a verdict and a setting");
             let (name, value) = setting.split_once('=').expect("a name and a value");
-            let settings = SortedMap::from([(name.to_owned(), value.to_owned())]);
+            let settings = BTreeMap::from([(name.to_owned(), value.to_owned())]);
             let found = match ClientMetricsKey::validate(&settings) {
                 Ok(()) => "NONE",
                 Err(ClientMetricsError::Value(_)) => "INVALID_CONFIG",
@@ -186,7 +187,7 @@ mod tests {
 
     #[test]
     fn an_entry_tells_where_its_value_comes_from() {
-        let settings = SortedMap::from([(MATCH.to_owned(), " client_id=a , client_id=b ".to_owned())]);
+        let settings = BTreeMap::from([(MATCH.to_owned(), " client_id=a , client_id=b ".to_owned())]);
         let told: Vec<_> = ClientMetricsKey::entries(&settings)
             .into_iter()
             .map(|entry| (entry.name, entry.value.unwrap_or_default(), entry.source, entry.synonyms.len()))

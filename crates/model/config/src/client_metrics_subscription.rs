@@ -1,6 +1,6 @@
 //! What a subscription to clients' metrics (KIP-714) asks for, with the defaults of the keys that it does not set.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::client_metrics_keys::{ClientMetricsKey, INTERVAL, MATCH, METRICS};
 use crate::node_key::Value;
@@ -13,13 +13,13 @@ pub struct ClientMetricsSubscription {
     /// The time between two reports of a client.
     pub interval_ms: i32,
     /// Patterns of Java, by the property of clients that each of them has to match. Empty: all clients match.
-    pub matches: SortedMap<String, String>,
+    pub matches: BTreeMap<String, String>,
 }
 
 impl ClientMetricsSubscription {
     /// The subscription with these settings. Values that their keys do not take are passed over: the controller has refused them, so
     /// they come from other programs.
-    pub fn new(settings: &SortedMap<String, String>) -> Self {
+    pub fn new(settings: &BTreeMap<String, String>) -> Self {
         let value = |name: &str| {
             let key = &ClientMetricsKey::find(name)?.key;
             let own = settings.get(name).and_then(|text| key.parse(text).ok());

@@ -52,7 +52,7 @@ impl BrokerLayers<'_> {
 #[cfg(test)]
 mod tests {
 
-    use types::SortedMap;
+    use std::collections::BTreeMap;
 
     use super::*;
     use crate::properties::Properties;
@@ -64,7 +64,7 @@ mod tests {
         let mut properties = Properties::default();
         written.iter().for_each(|(key, value)| properties.set(*key, *value));
         let dynamic = dynamic.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-        let none = SortedMap::new();
+        let none = BTreeMap::new();
         let layers =
             BrokerLayers { properties: &properties, dynamic_default: &dynamic, dynamic_broker: &none };
         let found: Vec<_> = layers.decided_elsewhere(roles).into_iter().map(|it| it.key).collect();

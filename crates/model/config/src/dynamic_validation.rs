@@ -1,6 +1,7 @@
 //! Whether broker settings can be altered while the broker runs: key by key, and together as at a start.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
+
 use types::spelling::or_nearest;
 
 use crate::broker_layers::BrokerLayers;
@@ -70,7 +71,7 @@ impl BrokerLayers<'_> {
     /// The first of them that may not.
     pub fn validate(
         &self,
-        set: &SortedMap<&str, &str>,
+        set: &BTreeMap<&str, &str>,
         before: &Properties,
         of_all: bool,
     ) -> Result<(), DynamicConfigError> {
@@ -107,7 +108,7 @@ impl BrokerLayers<'_> {
     /// What stays on local disk is a part of what is retained, and is copied before it is deleted.
     fn check_local_retention(&self, after: &Properties) -> Result<(), DynamicConfigError> {
         let Self { properties, dynamic_default, dynamic_broker } = *self;
-        let retained = TopicLayers { properties, dynamic_default, dynamic_broker }.resolve(&SortedMap::new());
+        let retained = TopicLayers { properties, dynamic_default, dynamic_broker }.resolve(&BTreeMap::new());
         for (key, lag_key, whole) in [
             ("log.local.retention.ms", "log.remote.copy.lag.ms", retained.retention_ms),
             ("log.local.retention.bytes", "log.remote.copy.lag.bytes", retained.retention_bytes),
@@ -144,8 +145,8 @@ mod tests {
 
     fn check(set: &[(&str, &str)], of_all: bool) -> Result<(), DynamicConfigError> {
         let properties = NodeConfig::embedded_defaults();
-        let none = SortedMap::new();
-        let after: SortedMap<_, _> =
+        let none = BTreeMap::new();
+        let after: BTreeMap<_, _> =
             set.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         let (dynamic_default, dynamic_broker) = if of_all { (&after, &none) } else { (&none, &after) };
         let layers = BrokerLayers { properties: &properties, dynamic_default, dynamic_broker };

@@ -1,8 +1,7 @@
 //! Every group key of Apache Kafka 4.4.0: the broker key that gives its default, and the broker keys that bound it.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
-
-use types::SortedMap;
 
 use crate::node_error::ConfigError;
 use crate::node_key::KeyType::{self, *};
@@ -160,7 +159,7 @@ impl GroupKey {
 
     /// The key of this name.
     pub fn find(name: &str) -> Option<&'static GroupKey> {
-        static BY_NAME: LazyLock<SortedMap<&str, &GroupKey>> =
+        static BY_NAME: LazyLock<BTreeMap<&str, &GroupKey>> =
             LazyLock::new(|| GroupKey::all().iter().map(|key| (key.key.name, key)).collect());
         BY_NAME.get(name).copied()
     }

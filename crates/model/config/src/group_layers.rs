@@ -1,6 +1,7 @@
 //! A group's settings resolved: its own, over the brokers' keys that give their defaults.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
+
 use types::spelling::{nearest, or_nearest};
 
 use crate::broker_layers::BrokerLayers;
@@ -13,7 +14,7 @@ use crate::topic_key::shown;
 use crate::topic_layers::{ConfigSource, ConfigSynonym};
 
 /// A group's own settings, as they were set.
-pub type GroupOverrides = SortedMap<String, String>;
+pub type GroupOverrides = BTreeMap<String, String>;
 
 /// What brokers give to groups that do not set a key themselves.
 pub type GroupLayers<'a> = BrokerLayers<'a>;
@@ -273,14 +274,14 @@ mod tests {
     use super::*;
     use crate::Properties;
 
-    fn settings(pairs: &[(&str, &str)]) -> SortedMap<String, String> {
+    fn settings(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
         pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
     }
 
     fn with_layers<R>(file: &[(&str, &str)], look: impl FnOnce(GroupLayers<'_>) -> R) -> R {
         let mut properties = Properties::default();
         file.iter().for_each(|(key, value)| properties.set(*key, *value));
-        let none = SortedMap::new();
+        let none = BTreeMap::new();
         look(GroupLayers { properties: &properties, dynamic_default: &none, dynamic_broker: &none })
     }
 

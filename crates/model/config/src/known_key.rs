@@ -3,8 +3,6 @@
 
 use std::fmt;
 
-use types::ColdSort;
-
 use crate::authorizer_keys;
 use crate::client_metrics_keys::ClientMetricsKey;
 use crate::dynamic_key::{DynamicEffect, DynamicKey, ONLY_DYNAMIC};
@@ -65,7 +63,7 @@ impl KnownKey {
     pub fn all() -> impl Iterator<Item = KnownKey> {
         let mut of_brokers: Vec<&NodeKey> =
             NodeKey::all().chain(ONLY_DYNAMIC).chain(authorizer_keys::KEYS).collect();
-        of_brokers.cold_sort_by_key(|key| key.name);
+        of_brokers.sort_by_key(|key| key.name);
         let of_brokers = of_brokers.into_iter().map(|key| Self {
             family: KeyFamily::Broker,
             key: *key,

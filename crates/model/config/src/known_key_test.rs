@@ -1,7 +1,7 @@
 //! The catalogue of all keys against the tables that Apache Kafka 4.4.0 prints of itself
 //! (`conformance/golden/config/NodeKeys.java`, `TopicKeys.java`, `GroupKeys.java`).
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{KeyFamily, KeyScope, KeyType, KnownKey, Measure, Support, Valid};
 
@@ -32,13 +32,13 @@ fn every_key_of_kafka_is_there() {
         (GROUP.lines().count(), count(KeyFamily::Group), count(KeyFamily::ClientMetrics)),
         (30, 27, 3)
     );
-    let names: SortedSet<_> = KnownKey::all().map(|key| (key.family, key.name())).collect();
+    let names: BTreeSet<_> = KnownKey::all().map(|key| (key.family, key.name())).collect();
     assert_eq!(names.len(), KnownKey::all().count());
 }
 
 #[test]
 fn scopes_are_kafkas() {
-    let kafka: SortedMap<&str, &str> = BROKER
+    let kafka: BTreeMap<&str, &str> = BROKER
         .lines()
         .map(|line| (line.split('\t').next().expect("a name"), line.rsplit('\t').next().expect("a scope")))
         .collect();

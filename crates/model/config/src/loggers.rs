@@ -1,8 +1,7 @@
 //! The loggers of a node by Kafka's names, and their levels (KIP-412).
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
-
-use types::SortedMap;
 
 /// The level of a logger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,7 +47,7 @@ pub const ROOT_LOGGER: &str = "root";
 /// Where the levels are: the program's log.
 pub trait Loggers: Debug + Send + Sync {
     /// The level that counts for each logger.
-    fn levels(&self) -> SortedMap<String, LogLevel>;
+    fn levels(&self) -> BTreeMap<String, LogLevel>;
 
     /// Gives a logger a level of its own, or takes it away; the names are of [`Loggers::levels`].
     fn set(&self, changes: &[(String, Option<LogLevel>)]);

@@ -1,8 +1,9 @@
 //! The typed settings of one node: what a `server.properties` says, checked as a whole.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use types::{NodeId, SecurityProtocol, SortedMap};
+use types::{NodeId, SecurityProtocol};
 
 use crate::TopicConfig;
 use crate::cluster_id::cluster_id;
@@ -50,7 +51,7 @@ pub struct NodeConfig {
     /// The listener by which brokers reach each other.
     pub inter_broker_listener_name: String,
     /// `listener.security.protocol.map`, by the names in upper case: those of this node's listeners and of others'.
-    pub listener_protocols: SortedMap<String, SecurityProtocol>,
+    pub listener_protocols: BTreeMap<String, SecurityProtocol>,
     /// `controller.quorum.voters`: if given, the quorum is static (`kraft.version` 0). If this node is a controller, it is one of
     /// them.
     pub quorum_voters: Vec<Voter>,

@@ -1,15 +1,14 @@
 //! What each broker key means, in a sentence. Keys that give topics or groups a default mean what theirs mean.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
-
-use types::SortedMap;
 
 use crate::group_keys::GroupKey;
 use crate::topic_key::TopicKey;
 
 /// The meaning of a broker key; `None` where there is no such key.
 pub(crate) fn doc(name: &str) -> Option<&'static str> {
-    static DOCS: LazyLock<SortedMap<&str, &str>> = LazyLock::new(|| {
+    static DOCS: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
         include_str!("node_docs.tsv").lines().filter_map(|line| line.split_once('\t')).collect()
     });
     let of_topics = || {

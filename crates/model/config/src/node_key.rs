@@ -1,10 +1,8 @@
 //! One broker key as data: its type, default, valid values, and what Milena does with it.
 
-use types::SortedSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use std::sync::LazyLock;
-
-use types::SortedMap;
 
 use crate::authorizer_keys;
 use crate::dynamic_key::ONLY_DYNAMIC;
@@ -202,7 +200,7 @@ impl NodeKey {
 
     /// The key of this name, be it Kafka's or Milena's own.
     pub fn find(name: &str) -> Option<&'static NodeKey> {
-        static BY_NAME: LazyLock<SortedMap<&str, &NodeKey>> = LazyLock::new(|| {
+        static BY_NAME: LazyLock<BTreeMap<&str, &NodeKey>> = LazyLock::new(|| {
             NodeKey::all().chain(NodeKey::beside_kafkas()).map(|key| (key.name, key)).collect()
         });
         BY_NAME.get(name).copied()
@@ -360,7 +358,7 @@ impl NodeKey {
                 (none_is_empty(entries) && !entries.is_empty(), format!("{NO_EMPTY_ENTRIES}, at least one"))
             }
             (Valid::Unique, Value::List(entries)) => (
-                none_is_empty(entries) && SortedSet::from_iter(entries).len() == entries.len(),
+                none_is_empty(entries) && BTreeSet::from_iter(entries).len() == entries.len(),
                 "a list without empty or repeated entries".to_owned(),
             ),
             (Valid::ListOf(names), Value::List(entries)) => (
@@ -390,7 +388,7 @@ fn none_is_empty(entries: &[String]) -> bool {
 
 /// An entry counts where it stands first.
 fn remove_repeats(entries: &mut Vec<String>) {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     entries.retain(|entry| seen.insert(entry.clone()));
 }
 

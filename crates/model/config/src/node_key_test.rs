@@ -1,11 +1,11 @@
 //! The table of keys against the one that Apache Kafka 4.4.0 prints of itself (`conformance/golden/config/NodeKeys.java`).
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::known_key::OWN_DEFAULTS;
 use crate::node_key::{KeyType, NodeKey, Valid};
 
-fn kafka_keys() -> SortedMap<&'static str, Vec<&'static str>> {
+fn kafka_keys() -> BTreeMap<&'static str, Vec<&'static str>> {
     include_str!("../testdata/node-keys.tsv")
         .lines()
         .map(|line| {

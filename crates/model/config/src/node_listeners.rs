@@ -1,8 +1,10 @@
 //! Listeners: where a node accepts connections, and what it tells others about that.
 
+use std::collections::BTreeMap;
+
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use types::{NodeId, SecurityProtocol, SortedMap};
+use types::{NodeId, SecurityProtocol};
 
 use crate::node_error::ConfigError;
 use crate::node_values::NodeValues;
@@ -59,7 +61,7 @@ pub(crate) struct ListenerSettings {
     pub(crate) advertised: Vec<Endpoint>,
     pub(crate) controller_names: Vec<String>,
     pub(crate) inter_broker_name: String,
-    pub(crate) protocols: SortedMap<String, SecurityProtocol>,
+    pub(crate) protocols: BTreeMap<String, SecurityProtocol>,
 }
 
 impl ListenerSettings {
@@ -86,10 +88,10 @@ fn protocols(
     values: &NodeValues,
     roles: Roles,
     controller_names: &[String],
-) -> Result<SortedMap<String, SecurityProtocol>, ConfigError> {
+) -> Result<BTreeMap<String, SecurityProtocol>, ConfigError> {
     const KEY: &str = "listener.security.protocol.map";
     let text = values.text(KEY).unwrap_or_default();
-    let mut map = SortedMap::new();
+    let mut map = BTreeMap::new();
     let invalid = |expected: &str| ConfigError::Invalid {
         key: KEY.to_owned(),
         value: text.clone(),
@@ -119,7 +121,7 @@ fn protocols(
 /// settings have to say what it needs.
 fn protect_unlisted_controller(
     name: &str,
-    protocols: &mut SortedMap<String, SecurityProtocol>,
+    protocols: &mut BTreeMap<String, SecurityProtocol>,
 ) -> Result<(), ConfigError> {
     if protocols.values().all(|protocol| *protocol == SecurityProtocol::Plaintext) {
         protocols.entry(name.to_owned()).or_insert(SecurityProtocol::Plaintext);
@@ -129,7 +131,7 @@ fn protect_unlisted_controller(
 
 fn listeners(
     values: &NodeValues,
-    protocols: &SortedMap<String, SecurityProtocol>,
+    protocols: &BTreeMap<String, SecurityProtocol>,
 ) -> Result<Vec<Listener>, ConfigError> {
     const KEY: &str = "listeners";
     let mut listeners: Vec<Listener> = Vec::new();
@@ -160,7 +162,7 @@ fn listeners(
 fn advertised(
     values: &NodeValues,
     roles: Roles,
-    protocols: &SortedMap<String, SecurityProtocol>,
+    protocols: &BTreeMap<String, SecurityProtocol>,
     listeners: &[Listener],
     controller_names: &[String],
     host_name: &str,
@@ -231,7 +233,7 @@ fn why_unreachable(host: &str) -> Option<&'static str> {
 fn inter_broker_name(
     values: &NodeValues,
     roles: Roles,
-    protocols: &SortedMap<String, SecurityProtocol>,
+    protocols: &BTreeMap<String, SecurityProtocol>,
     advertised: &[Endpoint],
     controller_names: &[String],
 ) -> Result<String, ConfigError> {
@@ -292,7 +294,7 @@ fn check_protocol(
     key: &'static str,
     entry: &str,
     name: &str,
-    protocols: &SortedMap<String, SecurityProtocol>,
+    protocols: &BTreeMap<String, SecurityProtocol>,
 ) -> Result<(), ConfigError> {
     if protocols.contains_key(name) {
         return Ok(());

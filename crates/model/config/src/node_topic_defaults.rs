@@ -1,6 +1,6 @@
 //! The node's `log.*` keys as the settings of a topic that sets none itself.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::node_error::ConfigError;
 use crate::properties::Properties;
@@ -18,7 +18,7 @@ pub(crate) fn topic_defaults(properties: &Properties) -> Result<TopicConfig, Con
     if let Some(key) = flush.into_iter().find(|key| properties.get(key).is_some()) {
         at_least(properties, key, 0, "must be at least 0")?;
     }
-    let none = SortedMap::new();
+    let none = BTreeMap::new();
     let layers = TopicLayers { properties, dynamic_default: &none, dynamic_broker: &none };
     let config = layers.resolve(&TopicOverrides::new());
     if config.retention_ms == 0 {

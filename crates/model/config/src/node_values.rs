@@ -1,6 +1,6 @@
 //! A node's properties, each checked against its key, with Kafka's defaults beneath them.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::node_error::{ConfigError, ConfigWarning};
 use crate::node_key::{NodeKey, Support, Value};
@@ -8,8 +8,8 @@ use crate::properties::Properties;
 
 /// The typed values of all keys. A lookup names a key of the table; a misspelt one is a bug that the first test meets.
 pub(crate) struct NodeValues {
-    set: SortedMap<&'static str, Value>,
-    of_listeners: SortedMap<(String, &'static str), Value>,
+    set: BTreeMap<&'static str, Value>,
+    of_listeners: BTreeMap<(String, &'static str), Value>,
 }
 
 /// Keys of Kafka's own authorizer, which no table names, and the value by which they ask for nothing.
@@ -43,7 +43,7 @@ impl NodeValues {
     /// # Errors
     /// The first value that its key does not take, or that asks for something that must not be ignored.
     pub(crate) fn check(properties: &Properties) -> Result<(Self, Vec<ConfigWarning>), ConfigError> {
-        let mut values = Self { set: SortedMap::new(), of_listeners: SortedMap::new() };
+        let mut values = Self { set: BTreeMap::new(), of_listeners: BTreeMap::new() };
         let (mut warnings, has_tiering) = (Vec::new(), properties.has_tiering());
         for (name, text) in properties.iter() {
             if let Some((listener, key)) = NodeKey::of_listener(name) {

@@ -2,7 +2,7 @@
 //! (`conformance/golden/config/NodeValues.java`) and while it runs (`DynamicValues.java`), and keys together that have rules
 //! between them (`NodeRules.java`).
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::{BrokerLayers, ConfigError, DynamicKey, KeyType, NodeConfig, NodeKey, Support};
 
@@ -68,14 +68,14 @@ fn each_key_takes_the_values_that_kafka_starts_with() {
 
 #[test]
 fn each_key_takes_the_values_that_kafka_takes_while_it_runs() {
-    let (properties, none) = (NodeConfig::embedded_defaults(), SortedMap::new());
+    let (properties, none) = (NodeConfig::embedded_defaults(), BTreeMap::new());
     let before = BrokerLayers { properties: &properties, dynamic_default: &none, dynamic_broker: &none };
     let mut breaches = Vec::new();
     for (name, value, is_taken) in verdicts(DYNAMIC) {
         let key = DynamicKey::find(name).expect("it is dynamic here, too");
-        let after = SortedMap::from([(name.to_owned(), value.clone())]);
+        let after = BTreeMap::from([(name.to_owned(), value.clone())]);
         let layers = BrokerLayers { dynamic_broker: &after, ..before };
-        let altered = layers.validate(&SortedMap::from([(name, value.as_str())]), &before.effective(), false);
+        let altered = layers.validate(&BTreeMap::from([(name, value.as_str())]), &before.effective(), false);
         // With eligible leader replicas the controller refuses the first, and the broker checks the paths of the second.
         let is_judged = !key.is_refused() && !["min.insync.replicas", "cordoned.log.dirs"].contains(&name);
         if is_judged && altered.is_ok() != is_taken && !is_meant(name, &value) {

@@ -1,13 +1,13 @@
 //! The syntax of `server.properties`: Java's `.properties`, in UTF-8. This is the only reader of such files.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::node_error::ConfigError;
 use crate::node_key::NodeKey;
 
 /// Keys and values as they were written, before any of them is checked; the last of a repeated key counts.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Properties(SortedMap<String, String>);
+pub struct Properties(BTreeMap<String, String>);
 
 impl Properties {
     /// The properties in the bytes of a file.

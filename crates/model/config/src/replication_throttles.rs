@@ -77,7 +77,7 @@ impl BrokerLayers<'_> {
 #[cfg(test)]
 mod tests {
 
-    use types::SortedMap;
+    use std::collections::BTreeMap;
 
     use super::*;
     use crate::Properties;
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn the_rate_of_one_broker_counts_before_that_of_all() {
-        let set = |pairs: &[(&str, &str)]| -> SortedMap<String, String> {
+        let set = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
             pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
         };
         let all = set(&[
@@ -105,7 +105,7 @@ mod tests {
         let own = set(&[("leader.replication.throttled.rate", "30")]);
         let mut properties = Properties::default();
         properties.set("follower.replication.throttled.rate".to_owned(), "1".to_owned());
-        let (none, properties) = (SortedMap::new(), &properties);
+        let (none, properties) = (BTreeMap::new(), &properties);
         let rates = |dynamic_default, dynamic_broker| {
             BrokerLayers { properties, dynamic_default, dynamic_broker }.replication_rates()
         };

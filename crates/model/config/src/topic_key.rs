@@ -1,8 +1,7 @@
 //! One topic key as data: what it takes, what it means, and which broker keys give it its default.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
-
-use types::SortedMap;
 
 use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, NodeKey, Support, Valid, Value};
@@ -56,7 +55,7 @@ impl TopicKey {
 
     /// The key of this name, also if Kafka does not have it.
     pub fn find(name: &str) -> Option<&'static TopicKey> {
-        static BY_NAME: LazyLock<SortedMap<&str, &TopicKey>> =
+        static BY_NAME: LazyLock<BTreeMap<&str, &TopicKey>> =
             LazyLock::new(|| TopicKey::accepted().map(|key| (key.name(), key)).collect());
         BY_NAME.get(name).copied()
     }
@@ -158,4 +157,4 @@ pub(crate) const fn topic_key(
 }
 
 /// A topic's own settings, as they were set.
-pub type TopicOverrides = SortedMap<String, String>;
+pub type TopicOverrides = BTreeMap<String, String>;

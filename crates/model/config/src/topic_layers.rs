@@ -1,6 +1,7 @@
 //! A topic's settings resolved: its own, over the cluster's dynamic ones, over the node's file, over Kafka's defaults.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
+
 use types::spelling::{nearest, or_nearest};
 
 use crate::broker_layers::{BrokerLayers, Layer};
@@ -93,9 +94,9 @@ pub struct TopicLayers<'a> {
     /// The node's properties file.
     pub properties: &'a Properties,
     /// Dynamic settings for all brokers.
-    pub dynamic_default: &'a SortedMap<String, String>,
+    pub dynamic_default: &'a BTreeMap<String, String>,
     /// Dynamic settings of this broker.
-    pub dynamic_broker: &'a SortedMap<String, String>,
+    pub dynamic_broker: &'a BTreeMap<String, String>,
 }
 
 impl<'a> TopicLayers<'a> {

@@ -1,6 +1,6 @@
 //! Topic settings resolved through the layers, held against what Apache Kafka 4.4.0 shows.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::{
     ConfigEntry, ConfigSource, Properties, TopicConfig, TopicConfigError, TopicLayers, TopicOverrides,
@@ -9,7 +9,7 @@ use crate::{
 /// What `kafka-configs --describe --all` shows of two topics (`conformance/golden/metadata.py`).
 const DESCRIBED: &str = include_str!("../testdata/describe-topics.txt");
 
-fn settings(pairs: &[(&str, &str)]) -> SortedMap<String, String> {
+fn settings(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
     pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
 }
 
@@ -35,7 +35,7 @@ fn resolved(
 }
 
 fn validated(own: &[(&str, &str)], existing: &[(&str, &str)]) -> Result<(), TopicConfigError> {
-    let (properties, none) = (Properties::default(), SortedMap::new());
+    let (properties, none) = (Properties::default(), BTreeMap::new());
     TopicLayers { properties: &properties, dynamic_default: &none, dynamic_broker: &none }
         .validate(&settings(own), &settings(existing))
 }
@@ -167,7 +167,7 @@ fn keys_are_checked_together() {
 #[test]
 fn an_internal_key_is_shown_where_it_is_set_and_counts() {
     let own = settings(&[("internal.segment.bytes", "100")]);
-    let (properties, none) = (Properties::default(), SortedMap::new());
+    let (properties, none) = (Properties::default(), BTreeMap::new());
     let layers = TopicLayers { properties: &properties, dynamic_default: &none, dynamic_broker: &none };
     let shown = |overrides: &TopicOverrides| layers.entries(overrides).len();
     assert_eq!(shown(&own), shown(&none) + 1);

@@ -5,7 +5,6 @@
 mod append;
 pub mod base64;
 pub mod calendar;
-mod cold;
 mod durability;
 mod error_code;
 mod iso_duration;
@@ -22,7 +21,6 @@ pub mod rfc3339;
 mod samples;
 mod security_protocol;
 pub mod shell;
-pub mod sorted;
 pub mod spelling;
 mod subject;
 mod topic;
@@ -30,7 +28,6 @@ mod transaction_version;
 mod uuid;
 
 pub use append::{AppendOrigin, TimestampType};
-pub use cold::{ColdCollect, ColdSort};
 pub use durability::ReplicaDurability;
 pub use error_code::ErrorCode;
 pub use iso_duration::parse_iso_duration;
@@ -42,7 +39,6 @@ pub use numbers::{
 pub use recent::Recent;
 pub use samples::{Sample, SampleWindows, Samples};
 pub use security_protocol::SecurityProtocol;
-pub use sorted::{SortedMap, SortedSet};
 pub use subject::topic_of_subject;
 pub use topic::{REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicName, TopicPartition};
 pub use transaction_version::TransactionVersion;

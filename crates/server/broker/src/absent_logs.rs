@@ -3,9 +3,11 @@
 //!
 //! The metadata names the directory of each replica by its id (KIP-858), so that nothing has to be remembered on the disk.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use metadata::{DirectoryId, MetadataImage, PartitionImage};
 use storage::log_dirs::{FoundLog, LogDirs};
-use types::{NodeId, SortedMap, SortedSet, TopicIdPartition, TopicPartition, Uuid};
+use types::{NodeId, TopicIdPartition, TopicPartition, Uuid};
 
 use crate::partitions::Partitions;
 use crate::partitions::unopened_logs::Unopened;
@@ -100,7 +102,7 @@ fn named_directory(partition: &PartitionImage, node_id: NodeId) -> Option<Uuid> 
 /// that wait.
 pub(crate) fn note(partitions: &Partitions, claimed: &[FoundLog]) -> usize {
     let (dirs, metadata) = (partitions.log_dirs(), partitions.metadata());
-    let found: SortedSet<&TopicPartition> = claimed.iter().map(|found| &found.name.partition).collect();
+    let found: BTreeSet<&TopicPartition> = claimed.iter().map(|found| &found.name.partition).collect();
     let has_log = |partition: &TopicPartition| found.contains(partition);
     let is_any_offline = !dirs.offline().is_empty();
     let absent =
@@ -110,7 +112,7 @@ pub(crate) fn note(partitions: &Partitions, claimed: &[FoundLog]) -> usize {
         let path = log.directory.and_then(|id| path_of(dirs, id)).unwrap_or_default();
         dirs.note_finding(&log.name, format!("its log in {path}: an empty one replaces it"));
     }
-    let mut by_reason: SortedMap<String, Vec<&AbsentLog>> = SortedMap::new();
+    let mut by_reason: BTreeMap<String, Vec<&AbsentLog>> = BTreeMap::new();
     for log in &absent.offline {
         let reason = why_offline(dirs, log.directory);
         partitions.unopened_logs().note(log.id, Unopened::Offline(reason.clone()));

@@ -3,6 +3,7 @@
 //! Proposals wait in their partitions; here is only noted which partitions have one. One request at a time carries all of
 //! them. What is not answered is sent again, as the partition has it then: newer metadata may have overtaken it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,10 +14,7 @@ use protocol::messages::alter_partition_request::{
 use protocol::messages::alter_partition_response::{self, AlterPartitionResponse};
 use tokio::sync::Notify;
 use tokio::time::{MissedTickBehavior, interval, sleep};
-use types::{
-    BrokerEpoch, ErrorCode, LeaderEpoch, Mutex, NodeId, PartitionIndex, SortedMap, SortedSet,
-    TopicIdPartition,
-};
+use types::{BrokerEpoch, ErrorCode, LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition};
 
 use crate::BrokerIdentity;
 use crate::partition::{IsrAnswer, IsrProposal, Partition};
@@ -34,7 +32,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(100);
 /// The partitions whose leaders propose changes of the in-sync replicas.
 #[derive(Debug, Default)]
 pub(crate) struct IsrProposals {
-    due: Mutex<SortedSet<TopicIdPartition>>,
+    due: Mutex<BTreeSet<TopicIdPartition>>,
     added: Notify,
 }
 
@@ -46,7 +44,7 @@ impl IsrProposals {
     }
 
     /// Waits until there are any, and takes them.
-    async fn take(&self) -> SortedSet<TopicIdPartition> {
+    async fn take(&self) -> BTreeSet<TopicIdPartition> {
         loop {
             let due = std::mem::take(&mut *self.due.lock());
             if !due.is_empty() {
@@ -58,7 +56,7 @@ impl IsrProposals {
 }
 
 /// A proposal on its way to the controller.
-type Sent = SortedMap<TopicIdPartition, (Arc<Partition>, IsrProposal)>;
+type Sent = BTreeMap<TopicIdPartition, (Arc<Partition>, IsrProposal)>;
 
 /// Sends proposals, and removes replicas from the ISR that have not caught up for `replica_lag_max`, until dropped.
 #[io::boxed]
@@ -141,7 +139,7 @@ fn first_name(sent: &Sent) -> String {
     sent.values().next().map(|(partition, _)| partition.name().to_string()).unwrap_or_default()
 }
 
-fn proposals(partitions: &Partitions, due: &SortedSet<TopicIdPartition>) -> Sent {
+fn proposals(partitions: &Partitions, due: &BTreeSet<TopicIdPartition>) -> Sent {
     let proposal = |id: &TopicIdPartition| {
         let partition = partitions.get(id)?;
         let proposal = partition.isr_proposal()?;

@@ -3,6 +3,7 @@
 //! With several directories, the broker chooses the directory of a new replica, and has to report it for the metadata log. If the
 //! broker stops before that, it reports the directory after the next start, when it opens the replica's log.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use protocol::messages::assign_replicas_to_dirs_request::{
     AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData,
 };
 use tokio::sync::Notify;
-use types::{BrokerEpoch, ErrorCode, Mutex, NodeId, SortedMap, TopicIdPartition, Uuid};
+use types::{BrokerEpoch, ErrorCode, Mutex, NodeId, TopicIdPartition, Uuid};
 
 use crate::BrokerIdentity;
 use crate::lifecycle::{LifecycleError, error_of};
@@ -28,7 +29,7 @@ pub const ASSIGNMENTS_MAX: usize = 2250;
 /// Replicas whose directory in the metadata is missing or wrong; at most one entry for each replica of this broker.
 #[derive(Debug, Default)]
 pub struct DirectoryAssignments {
-    unreported: Mutex<SortedMap<TopicIdPartition, Uuid>>,
+    unreported: Mutex<BTreeMap<TopicIdPartition, Uuid>>,
     noted: Notify,
 }
 
@@ -82,7 +83,7 @@ impl DirectoryAssignments {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, SortedMap<TopicIdPartition, Uuid>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicIdPartition, Uuid>> {
         self.unreported.lock()
     }
 }
@@ -149,7 +150,7 @@ fn request(
     epoch: BrokerEpoch,
     assignments: &[(TopicIdPartition, Uuid)],
 ) -> AssignReplicasToDirsRequest {
-    let mut by_directory: SortedMap<Uuid, SortedMap<Uuid, Vec<PartitionData>>> = SortedMap::new();
+    let mut by_directory: BTreeMap<Uuid, BTreeMap<Uuid, Vec<PartitionData>>> = BTreeMap::new();
     for (replica, directory) in assignments {
         let topics = by_directory.entry(*directory).or_default();
         let partition = PartitionData { partition_index: replica.partition.0, ..Default::default() };

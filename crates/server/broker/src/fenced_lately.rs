@@ -1,10 +1,11 @@
 //! The brokers that were fenced in the last second: clients may not have heard of it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use metadata::MetadataImage;
 use tokio::time::Instant;
-use types::{Mutex, NodeId, SortedMap};
+use types::{Mutex, NodeId};
 
 /// How long a broker counts as fenced lately.
 const LATELY: Duration = Duration::from_secs(1);
@@ -12,7 +13,7 @@ const LATELY: Duration = Duration::from_secs(1);
 /// When brokers were fenced.
 #[derive(Debug, Default)]
 pub(crate) struct FencedLately {
-    since: Mutex<SortedMap<NodeId, Instant>>,
+    since: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
 impl FencedLately {

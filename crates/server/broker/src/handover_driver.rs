@@ -4,6 +4,7 @@
 //! No request elects a specific leader. The controller is asked to change the order of the replicas
 //! (AlterPartitionReassignments), and then to elect the first of them (ElectLeaders). Kafka's controllers support both.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use protocol::messages::alter_partition_reassignments_request::{
 };
 use protocol::messages::elect_leaders_request::{ElectLeadersRequest, TopicPartitions};
 use tokio::time::{MissedTickBehavior, interval};
-use types::{ErrorCode, NodeId, Offset, SortedMap, TopicIdPartition, TopicPartition};
+use types::{ErrorCode, NodeId, Offset, TopicIdPartition, TopicPartition};
 
 use crate::partition::Partition;
 use crate::partitions::Partitions;
@@ -34,7 +35,7 @@ struct Handover {
 }
 
 /// The leaders that wait for a sync: up to where their logs are durable, and how many checks have found them there.
-type Syncing = SortedMap<TopicIdPartition, (Offset, u32)>;
+type Syncing = BTreeMap<TopicIdPartition, (Offset, u32)>;
 
 /// Gives leaderships away as they come, until dropped. A sync hangs after `replica_lag_max`, which a follower may take for it, too.
 #[io::boxed]

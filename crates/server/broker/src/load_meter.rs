@@ -2,12 +2,13 @@
 //!
 //! Counters are read every few seconds. A rate is their mean, in which older times count less and less.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use tokio::time::{MissedTickBehavior, interval};
 use types::load::Rates;
-use types::{Mutex, SortedMap, TopicPartition};
+use types::{Mutex, TopicPartition};
 
 use crate::partitions::Partitions;
 
@@ -24,7 +25,7 @@ pub struct LoadMeter(Mutex<Means>);
 struct Means {
     cpu: Mean,
     /// Bytes in and out; partitions without any traffic are omitted.
-    partitions: SortedMap<TopicPartition, [Mean; 2]>,
+    partitions: BTreeMap<TopicPartition, [Mean; 2]>,
 }
 
 /// How fast a counter grows.

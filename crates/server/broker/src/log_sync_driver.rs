@@ -4,13 +4,14 @@
 //! that the journal refuses, and those of a directory without one, are synced side by side, so that the file system can serve them with one
 //! commit. A disk that hangs holds up its own directory alone. Without records there is nothing to do.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use io::TaskSet;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep};
-use types::{Mutex, SortedMap, SortedSet};
+use types::Mutex;
 
 use crate::journal_queue::JournalQueue;
 use crate::partition::Partition;
@@ -68,7 +69,7 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
     let partitions = fetchers.partitions().clone();
     let log_dirs = partitions.log_dirs();
     // Partitions that wait, and the lanes with a round under way.
-    let (mut waiting, mut busy) = (SortedMap::<_, Vec<Arc<Partition>>>::new(), SortedSet::new());
+    let (mut waiting, mut busy) = (BTreeMap::<_, Vec<Arc<Partition>>>::new(), BTreeSet::new());
     let queues: Arc<[Queue]> =
         log_dirs.directories().iter().map(|_| Queue::new(partitions.blocking())).collect();
     let mut rounds = TaskSet::<(Lane, Vec<Arc<Partition>>)>::new();

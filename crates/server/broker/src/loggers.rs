@@ -1,7 +1,8 @@
 //! The loggers of a node, which clients can list and configure (KIP-412).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use config::{ConfigChange, ConfigOperation, ConfigSource, DescribedConfig};
-use types::{SortedMap, SortedSet};
 
 pub use config::{LogLevel, Loggers, ROOT_LOGGER};
 
@@ -70,11 +71,11 @@ pub fn alter(
 }
 
 fn accepted(
-    levels: &SortedMap<String, LogLevel>,
+    levels: &BTreeMap<String, LogLevel>,
     changes: &[ConfigChange],
 ) -> Result<Vec<(String, Option<LogLevel>)>, LoggerError> {
     let invalid = |reason| Err(LoggerError::Invalid { reason });
-    let names: SortedSet<_> = changes.iter().map(|change| &change.name).collect();
+    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).collect();
     if names.len() != changes.len() {
         return invalid("a logger is changed more than once");
     }
@@ -112,7 +113,7 @@ mod tests {
     use super::*;
 
     fn check(changes: &[(&str, ConfigOperation, Option<&str>)], fine: bool) {
-        let levels = SortedMap::from([
+        let levels = BTreeMap::from([
             ("root".to_owned(), LogLevel::Info),
             ("kafka.server".to_owned(), LogLevel::Info),
         ]);

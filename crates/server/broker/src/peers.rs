@@ -1,12 +1,13 @@
 //! The other brokers of the cluster, called on the listener for brokers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use metadata::MetadataImage;
 use net::client::{ApiConnection, ApiConnectionSettings, CallError};
 use protocol::{Request, load_tags};
 use types::load::BrokerLoad;
-use types::{Mutex, NodeId, SortedMap};
+use types::{Mutex, NodeId};
 
 /// Connections to other brokers, opened when they are needed; all calls to a broker share one.
 #[derive(Debug)]
@@ -14,7 +15,7 @@ pub struct Peers {
     settings: ApiConnectionSettings,
     /// `inter.broker.listener.name`.
     listener: String,
-    connections: Mutex<SortedMap<NodeId, Arc<ApiConnection>>>,
+    connections: Mutex<BTreeMap<NodeId, Arc<ApiConnection>>>,
 }
 
 impl Peers {

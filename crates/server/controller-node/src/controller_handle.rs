@@ -1,5 +1,6 @@
 //! The interface of the controller: cheap to clone, one method for each request.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ use quorum::{FollowerService, KRaftVersion, QuorumActivity, QuorumInfo, UpgradeR
 use quota::Client;
 use security::acl::{Acl, AclFilter};
 use tokio::sync::{mpsc, oneshot, watch};
-use types::{BrokerEpoch, ErrorCode, NodeId, SortedSet, TopicPartition};
+use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
 
 use crate::broker_contacts::HeartbeatConnection;
 use crate::controller_driver::{ControllerContext, Message};
@@ -353,7 +354,7 @@ impl ControllerHandle {
     pub async fn alter_client_quotas(
         &self,
         alterations: Vec<QuotaAlteration>,
-        unresolvable: SortedSet<String>,
+        unresolvable: BTreeSet<String>,
         validate_only: bool,
     ) -> Result<QuotaOutcome, CallError> {
         self.decide(move |context| {

@@ -1,5 +1,6 @@
 //! Starts the controller of a node.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use quorum::{
     SnapshotTaker, bootstrap_file, inspection, inspection::Inspected,
 };
 use tokio::sync::mpsc;
-use types::{Offset, SampleWindows, SortedMap};
+use types::{Offset, SampleWindows};
 
 use crate::broker_contacts::{BrokerContacts, HEARTBEATS_MAX};
 use crate::controller_driver::{ControllerContext, ControllerDriver, ControllerFailure};
@@ -147,7 +148,7 @@ fn bootstrap_records(
     };
     if let Err(error) = bootstrap_file::read_file(disk, directory) {
         tracing::warn!(%error, "the bootstrap records are rebuilt from the metadata log");
-        let records = bootstrap::records_at(version, &SortedMap::new()).unwrap_or_default();
+        let records = bootstrap::records_at(version, &BTreeMap::new()).unwrap_or_default();
         let encoded = records.iter().map(|record| encode_record(record, version));
         let values = encoded.collect::<Result<Vec<_>, _>>().map_err(UnwritableDecision::from)?;
         let written = bootstrap_file::write(disk, directory, &values, context.now_ms());

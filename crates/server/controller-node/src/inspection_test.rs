@@ -1,5 +1,6 @@
 //! Damage with which a start is refused, and incomplete writes of a crash, which it must accept.
 
+use std::collections::BTreeMap;
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
 
@@ -9,7 +10,7 @@ use metadata::ConfigResourceType;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_record::PartitionRecord;
 use storage::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind, PartitionMetadataFile};
-use types::{LeaderEpoch, Offset, SortedMap, TopicPartition, Uuid};
+use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use crate::controller_driver_test::{create, start, topics};
 use crate::fixture::{self, Node, Roles};
@@ -57,9 +58,9 @@ pub(super) async fn stop(controller: ControllerNode) {
 }
 
 /// Every file below the data directory.
-fn files(node: &Node) -> SortedMap<PathBuf, Vec<u8>> {
+fn files(node: &Node) -> BTreeMap<PathBuf, Vec<u8>> {
     let disk = &node.options.disk;
-    let (mut found, mut directories) = (SortedMap::new(), vec![PathBuf::from("/data")]);
+    let (mut found, mut directories) = (BTreeMap::new(), vec![PathBuf::from("/data")]);
     while let Some(directory) = directories.pop() {
         for entry in disk.read_directory(&directory).expect("there") {
             let path = directory.join(&entry.name);

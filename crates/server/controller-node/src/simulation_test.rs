@@ -1,10 +1,12 @@
 //! Seeded runs of a whole controller with disk errors and power failures.
 
+use std::collections::BTreeSet;
+
 use controller::brokers::heartbeat::Heartbeat;
 use controller::topics::create::NewTopic;
 use controller::topics::delete::{DeleteAccess, TopicToDelete};
 use io::Entropy;
-use types::{NodeId, SortedSet, Uuid};
+use types::{NodeId, Uuid};
 
 use crate::fixture::{self, NOW_MS, Node, Roles};
 use crate::{CallError, ControllerHandle, ControllerNode};
@@ -14,7 +16,7 @@ use crate::{CallError, ControllerHandle, ControllerNode};
 struct Trace {
     epochs: Vec<i32>,
     /// Topics after each start.
-    found: Vec<SortedSet<String>>,
+    found: Vec<BTreeSet<String>>,
     log: Vec<u8>,
 }
 
@@ -22,9 +24,9 @@ struct Trace {
 #[derive(Debug, Default)]
 struct KnownTopics {
     /// Created, without a later request for deletion.
-    present: SortedSet<String>,
+    present: BTreeSet<String>,
     /// Requested without a reply: both states are valid.
-    uncertain: SortedSet<String>,
+    uncertain: BTreeSet<String>,
 }
 
 async fn run(seed: u64) -> Trace {
@@ -49,7 +51,7 @@ async fn run(seed: u64) -> Trace {
             let is_known = known.present.contains(topic) || known.uncertain.contains(topic);
             assert!(is_known, "seed {seed}: {topic} was deleted or never asked for");
         }
-        known = KnownTopics { present: found.clone(), uncertain: SortedSet::new() };
+        known = KnownTopics { present: found.clone(), uncertain: BTreeSet::new() };
         trace.found.push(found);
         live(&node, &controller.handle, &entropy, &mut known, life).await;
         controller.task.abort();
@@ -117,7 +119,7 @@ async fn bring_up_broker(node: &Node, handle: &ControllerHandle) -> Result<(), C
     handle.broker_heartbeat(heartbeat).await.map(|_| ())
 }
 
-fn topics(handle: &ControllerHandle) -> SortedSet<String> {
+fn topics(handle: &ControllerHandle) -> BTreeSet<String> {
     handle.image().topics.iter().map(|topic| topic.name.to_string()).collect()
 }
 

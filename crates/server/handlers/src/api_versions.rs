@@ -8,6 +8,8 @@
 //! Errors: INVALID_REQUEST for a client software name outside `[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?`, and for a cluster
 //! without a node or a node without a cluster; REBOOTSTRAP_REQUIRED from a broker that is not the expected one.
 
+use std::collections::BTreeMap;
+
 use controller_channel::ControllerChannel;
 use metadata::{ConfigResourceType, MetadataImage, supported_features};
 use net::{Answer, ClientSoftware, CloseReason, Request};
@@ -17,7 +19,7 @@ use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::{
     ApiVersion, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
-use types::{ErrorCode, NodeId, SortedMap};
+use types::{ErrorCode, NodeId};
 
 use crate::exchange::{self, Handled};
 use crate::routes::{self, Side};
@@ -122,8 +124,8 @@ fn has_subscriptions(image: &MetadataImage) -> bool {
 }
 
 /// What the cluster has finalized, by name.
-fn finalized_features(image: &MetadataImage, kraft_version: i16) -> SortedMap<String, i16> {
-    let mut finalized: SortedMap<String, i16> =
+fn finalized_features(image: &MetadataImage, kraft_version: i16) -> BTreeMap<String, i16> {
+    let mut finalized: BTreeMap<String, i16> =
         image.features.levels().iter().map(|(name, level)| (name.clone(), *level)).collect();
     if let Some(version) = image.features.metadata_version() {
         finalized.insert("metadata.version".to_owned(), version.level());

@@ -4,6 +4,8 @@
 //! Needs DESCRIBE on the cluster. Errors: CLUSTER_AUTHORIZATION_FAILED; SECURITY_DISABLED without an authorizer, which
 //! MirrorMaker 2 and clients that guess a broker's version by the APIs it serves wait for.
 
+use std::collections::BTreeMap;
+
 use metadata::MetadataImage;
 use net::Request;
 use protocol::messages::describe_acls_request::DescribeAclsRequest;
@@ -11,7 +13,6 @@ use protocol::messages::describe_acls_response::{
     AclDescription, DescribeAclsResource, DescribeAclsResponse,
 };
 use security::acl::{Acl, AclFilter, AclOperation, PatternType, PermissionType, ResourceType};
-use types::SortedMap;
 
 use crate::authorizer::{Authorizer, Operation};
 use crate::common::controlled;
@@ -45,7 +46,7 @@ fn filter(body: DescribeAclsRequest) -> AclFilter {
 
 /// What the filter takes, by resource.
 fn resources(image: &MetadataImage, filter: &AclFilter) -> Vec<DescribeAclsResource> {
-    let mut resources: SortedMap<_, Vec<AclDescription>> = SortedMap::new();
+    let mut resources: BTreeMap<_, Vec<AclDescription>> = BTreeMap::new();
     for (_, acl) in image.acls.iter().filter(|(_, acl)| filter.matches(acl)) {
         let Acl { resource_type, resource_name, pattern_type, principal, host, operation, permission_type } =
             acl;

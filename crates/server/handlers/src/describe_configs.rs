@@ -7,13 +7,15 @@
 //! GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (another node's id, an empty name, a kind of
 //! resource that has no settings here, or too many resources).
 
+use std::collections::BTreeSet;
+
 use config::{ConfigSource, DescribedConfig, KeyType};
 use net::Request;
 use protocol::messages::describe_configs_request::{DescribeConfigsRequest, DescribeConfigsResource};
 use protocol::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResponse, DescribeConfigsResult, DescribeConfigsSynonym,
 };
-use types::{ErrorCode, SortedSet};
+use types::ErrorCode;
 
 use crate::authorizer::{self, Authorizer, Operation, Resource};
 use crate::common::described_settings::DescribedSettings;
@@ -36,7 +38,7 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: DescribeConfigsRequest = exchange::decode(request)?;
-    let mut budget = Budget { bytes: request.connection.decoded_bytes_max, topics: SortedSet::new() };
+    let mut budget = Budget { bytes: request.connection.decoded_bytes_max, topics: BTreeSet::new() };
     let describe_one = |resource| {
         let described = budget.spend(resource, || describe(settings, authorizer, request, resource));
         // An empty list means all settings, like a null list.
@@ -66,7 +68,7 @@ pub(crate) fn handle(
 /// What is left for a response. Each topic is described once at no charge: unlike other resources, a request cannot invent it.
 struct Budget<'a> {
     bytes: usize,
-    topics: SortedSet<&'a str>,
+    topics: BTreeSet<&'a str>,
 }
 
 impl<'a> Budget<'a> {

@@ -4,6 +4,8 @@
 //! DESCRIBE on the token, and with DESCRIBE_TOKENS on its owner. Errors: DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
 //! DELEGATION_TOKEN_AUTH_DISABLED.
 
+use std::collections::BTreeSet;
+
 use config::Properties;
 use metadata::MetadataImage;
 use net::Request;
@@ -13,7 +15,7 @@ use protocol::messages::describe_delegation_token_response::{
 };
 use protocol::records::delegation_token_record::DelegationTokenRecord;
 use security::TokenSecret;
-use types::{ErrorCode, SortedSet};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::common::token_requests::{self, REQUESTER_SINCE};
@@ -38,7 +40,7 @@ pub(crate) fn handle(
             return exchange::answer(&request.header, &response);
         }
     };
-    let asked: Option<SortedSet<String>> = body.owners.map(|owners| {
+    let asked: Option<BTreeSet<String>> = body.owners.map(|owners| {
         owners.iter().map(|it| format!("{}:{}", it.principal_type, it.principal_name)).collect()
     });
     authorizer.note_list(request);

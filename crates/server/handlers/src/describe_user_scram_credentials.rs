@@ -5,13 +5,15 @@
 //! DUPLICATE_RESOURCE (requested twice); of the whole request: CLUSTER_AUTHORIZATION_FAILED. kafka-configs sends this when it
 //! describes the quotas of users.
 
+use std::collections::BTreeMap;
+
 use metadata::{MetadataImage, ScramImage};
 use net::Request;
 use protocol::messages::describe_user_scram_credentials_request::DescribeUserScramCredentialsRequest;
 use protocol::messages::describe_user_scram_credentials_response::{
     CredentialInfo, DescribeUserScramCredentialsResponse, DescribeUserScramCredentialsResult,
 };
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -40,7 +42,7 @@ pub(crate) fn handle(image: &MetadataImage, authorizer: &Authorizer, request: &R
         response.results = vec![refused];
         return exchange::answer(&request.header, &response);
     }
-    let mut counts: SortedMap<&str, usize> = SortedMap::new();
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     match body.users.as_ref().filter(|users| !users.is_empty()) {
         Some(users) => users.iter().for_each(|user| *counts.entry(&user.name).or_default() += 1),
         None => counts.extend(image.scram.users().map(|(_, user)| (user, 1))),

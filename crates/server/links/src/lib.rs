@@ -29,6 +29,7 @@ mod source;
 mod syncing;
 mod transactions;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -43,7 +44,7 @@ use protocol::link_codes::LinkStep;
 use protocol::private_messages::link_change::LinkChange;
 use protocol::private_messages::link_metadata_request::LinkMetadataRequest;
 use protocol::private_messages::link_record::LinkRecord;
-use types::{ErrorCode, Mutex, NodeId, SortedMap, SortedSet, Uuid};
+use types::{ErrorCode, Mutex, NodeId, Uuid};
 
 use link::Link;
 use refusal::Refusal;
@@ -73,7 +74,7 @@ pub struct Links {
     surroundings: Surroundings,
     /// Commits and reports may wait, and must not delay the calls of transactions.
     peers: Peers,
-    known: Mutex<SortedMap<Uuid, Arc<Link>>>,
+    known: Mutex<BTreeMap<Uuid, Arc<Link>>>,
 }
 
 impl fmt::Debug for Links {
@@ -147,7 +148,7 @@ impl Links {
 /// Where a task of a link does: its mirrors would stay behind without a word.
 #[io::boxed]
 pub async fn run(links: Arc<Links>) {
-    let (mut tasks, mut started) = (TaskSet::new(), SortedSet::new());
+    let (mut tasks, mut started) = (TaskSet::new(), BTreeSet::new());
     loop {
         let image = links.image();
         started.retain(|id| image.links.by_id(*id).is_some());

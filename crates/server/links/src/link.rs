@@ -1,5 +1,6 @@
 //! What a broker keeps in memory for one link. All of it is found again after a restart.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
@@ -12,7 +13,7 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::{LinkFinding, LinkedGroup};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
-use types::{LeaderEpoch, Mutex, Offset, SortedMap, TopicIdPartition, TopicPartition, Uuid};
+use types::{LeaderEpoch, Mutex, Offset, TopicIdPartition, TopicPartition, Uuid};
 
 use crate::Links;
 use crate::refusal::Refusal;
@@ -27,7 +28,7 @@ pub(crate) struct Link {
     /// With the settings from which it was made.
     source: Mutex<Option<(Values, Arc<Source>)>>,
     /// The partitions that this broker leads, also while they are paused or failed.
-    pub(crate) copies: Mutex<SortedMap<TopicIdPartition, Arc<Copy>>>,
+    pub(crate) copies: Mutex<BTreeMap<TopicIdPartition, Arc<Copy>>>,
     /// Wakes the driver of the copies: the source has other leaders, or a copy needs the controller.
     pub(crate) is_stale: Notify,
     pub(crate) copied_bytes: AtomicU64,
@@ -64,18 +65,18 @@ pub(crate) struct CopyState {
 #[derive(Default)]
 pub(crate) struct Memory {
     /// The settings of the source's topics, and when all of them were read.
-    pub(crate) settings: SortedMap<String, Copied>,
+    pub(crate) settings: BTreeMap<String, Copied>,
     pub(crate) settings_at: Option<Instant>,
     /// What the controller has last taken for a mirror.
-    pub(crate) applied: SortedMap<Uuid, Copied>,
+    pub(crate) applied: BTreeMap<Uuid, Copied>,
     /// Since when the source says that the topics of these mirrors do not exist.
-    pub(crate) missing_since: SortedMap<Uuid, Instant>,
+    pub(crate) missing_since: BTreeMap<Uuid, Instant>,
     /// The offsets of groups in both clusters.
-    pub(crate) offsets: SortedMap<String, SortedMap<TopicPartition, Tracked>>,
+    pub(crate) offsets: BTreeMap<String, BTreeMap<TopicPartition, Tracked>>,
     /// Since when the source lacks offsets of these groups that the link has copied.
-    pub(crate) stale_since: SortedMap<String, Instant>,
+    pub(crate) stale_since: BTreeMap<String, Instant>,
     /// When the unchanged offsets of each group were last committed again, so that they do not expire.
-    pub(crate) renewed_at: SortedMap<String, Instant>,
+    pub(crate) renewed_at: BTreeMap<String, Instant>,
 }
 
 /// What a round has found.
@@ -89,9 +90,9 @@ pub(crate) struct Synced {
     pub(crate) groups: Vec<LinkedGroup>,
     pub(crate) acls: usize,
     /// The log starts of the source; only from a check.
-    pub(crate) starts: SortedMap<TopicPartition, Offset>,
+    pub(crate) starts: BTreeMap<TopicPartition, Offset>,
     /// The high watermarks of the source.
-    pub(crate) ends: SortedMap<TopicPartition, Offset>,
+    pub(crate) ends: BTreeMap<TopicPartition, Offset>,
 }
 
 /// What the registry has told about a link.

@@ -1,5 +1,6 @@
 //! What the brokers know about the partitions of a link. The coordinator asks all of them, and each answers for its replicas.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use protocol::private_messages::link_replicas_request::LinkReplicasRequest;
 use protocol::private_messages::link_replicas_response::MirrorReplica;
 use protocol::private_messages::mirror_record::MirrorRecord;
 use tokio::time::timeout;
-use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, SortedMap, TopicIdPartition, Uuid};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::Links;
 use crate::mirror::mirrors;
@@ -23,7 +24,7 @@ const LOGS_AT_ONCE: usize = 8;
 
 /// The reports of all brokers that have answered.
 #[derive(Debug, Default)]
-pub(crate) struct Reports(SortedMap<TopicIdPartition, Vec<(NodeId, MirrorReplica)>>);
+pub(crate) struct Reports(BTreeMap<TopicIdPartition, Vec<(NodeId, MirrorReplica)>>);
 
 impl Reports {
     pub(crate) fn all(&self, topic_id: Uuid, partition: PartitionIndex) -> &[(NodeId, MirrorReplica)] {

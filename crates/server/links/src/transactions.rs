@@ -3,6 +3,8 @@
 //!
 //! Each broker searches its own shards. ListTransactions would leave out, without an error, what the brokers' user may not describe.
 
+use std::collections::BTreeSet;
+
 use broker::coordinators::Unavailable;
 use metadata::MetadataImage;
 use protocol::private_messages::link_replicas_request::LinkReplicasRequest;
@@ -11,7 +13,7 @@ use transaction_coordinator::{
     InitProducerId, ListTransactions, StateFilter, TransactionError, TransactionReply, TransactionRequest,
     TransactionState,
 };
-use types::{LeaderEpoch, NodeId, SortedSet};
+use types::{LeaderEpoch, NodeId};
 
 use crate::Links;
 use crate::refusal::Refusal;
@@ -45,7 +47,7 @@ impl Links {
         let unled =
             || Refusal::unavailable(format!("a partition of {STATE_TOPIC} has no leader, or a new one"));
         let before = coordinators(&image).ok_or_else(unled)?;
-        for node in SortedSet::from_iter(before.iter().map(|(node, _)| *node)) {
+        for node in BTreeSet::from_iter(before.iter().map(|(node, _)| *node)) {
             let response = self.peers.call(&image, node, &request).await?;
             Refusal::check(response.error_code)?;
             if response.searched_shards as usize
@@ -84,7 +86,7 @@ impl Links {
         let (transactions, mut response) = (self.broker.transactions(), LinkReplicasResponse::default());
         let filters = ListTransactions {
             states: StateFilter::of([TransactionState::Ongoing.name().to_owned()]),
-            producer_ids: SortedSet::new(),
+            producer_ids: BTreeSet::new(),
             longer_than_ms: -1,
         };
         let mut ongoing = Vec::new();

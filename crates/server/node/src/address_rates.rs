@@ -1,5 +1,6 @@
 //! The quota `connection_creation_rate` of addresses: its changes in the metadata apply to new connections (KIP-612).
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::{IpAddr, ToSocketAddrs};
 use std::sync::Arc;
@@ -8,7 +9,6 @@ use io::Blocking;
 use metadata::{ClientQuotasImage, MetadataImage};
 use net::server::{AddressRates, Server};
 use tokio::sync::watch;
-use types::SortedMap;
 
 const IP: &str = "ip";
 const KEY: &str = "connection_creation_rate";
@@ -37,7 +37,7 @@ pub(super) async fn follow(server: &Server, mut images: watch::Receiver<Arc<Meta
 }
 
 fn rates(quotas: &ClientQuotasImage) -> AddressRates {
-    let mut rates = AddressRates { default: None, by_address: SortedMap::new() };
+    let mut rates = AddressRates { default: None, by_address: BTreeMap::new() };
     for (entity, values) in quotas.iter() {
         let (Some(address), Some(rate)) = (entity.get(IP), values.get(KEY)) else { continue };
         let Some(host) = address else {

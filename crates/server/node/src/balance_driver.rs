@@ -2,6 +2,7 @@
 //!
 //! It does nothing while `milena.balance.enable` is false, or another controller is active: Milena's has its own, Apache Kafka's none.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use io::TaskSet;
 use metadata::{ConfigResource, MetadataImage};
 use tokio::time::{Instant, sleep};
 use types::load::BrokerLoad;
-use types::{NodeId, SortedMap, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::Environment;
 use crate::broker_options::peers;
@@ -119,14 +120,14 @@ impl BalanceDriver {
     }
 
     /// What the active brokers answer on `inter.broker.listener.name`.
-    async fn reports(&self, image: &Arc<MetadataImage>) -> SortedMap<NodeId, BrokerLoad> {
+    async fn reports(&self, image: &Arc<MetadataImage>) -> BTreeMap<NodeId, BrokerLoad> {
         let unknown = |reason: &dyn std::fmt::Display| {
             tracing::warn!(%reason, "balancing: the load of a broker is not known; its partitions may count by their number alone");
         };
         let link = self.security.link_to_brokers(&self.config, &self.environment);
         let advice = "a controller asks brokers at its own inter.broker.listener.name";
         let Ok(link) = link.inspect_err(|error| unknown(&format!("{error}; {advice}"))) else {
-            return SortedMap::new();
+            return BTreeMap::new();
         };
         let peers: Arc<Peers> = Arc::new(peers(&self.config, &self.environment, &link));
         let mut calls = TaskSet::new();
@@ -134,7 +135,7 @@ impl BalanceDriver {
             let (peers, image) = (peers.clone(), image.clone());
             calls.spawn(async move { (id, peers.load(&image, id).await) });
         }
-        let mut reports = SortedMap::new();
+        let mut reports = BTreeMap::new();
         for (id, answer) in calls.join_all().await {
             match answer {
                 Ok(Some(load)) => _ = reports.insert(id, load),

@@ -3,12 +3,12 @@
 //! `localhost` is ::1 for some clients and 127.0.0.1 for others; a name of this machine may have several addresses.
 //! Clients reach the listener with each of them.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use net::server::{BindError, Listener, ListenerSettings};
 use rustix::io::Errno;
-use types::SortedSet;
 
 /// Number of attempts to find a port that is free at all addresses.
 const PORTS_TRIED_MAX: usize = 100;
@@ -32,18 +32,18 @@ pub(super) async fn bind(settings: &ListenerSettings) -> Result<Vec<Listener>, B
 }
 
 /// The addresses of a host, with port 0.
-async fn addresses(host: &str) -> io::Result<SortedSet<SocketAddr>> {
+async fn addresses(host: &str) -> io::Result<BTreeSet<SocketAddr>> {
     if host.eq_ignore_ascii_case("localhost") {
         // By definition (RFC 6761). A hosts file may name one of them, or be missing, as in an empty container.
         return Ok([(Ipv4Addr::LOCALHOST, 0).into(), (Ipv6Addr::LOCALHOST, 0).into()].into());
     }
-    let found: SortedSet<_> = tokio::net::lookup_host((host, 0)).await?.collect();
+    let found: BTreeSet<_> = tokio::net::lookup_host((host, 0)).await?.collect();
     if found.is_empty() { Err(io::ErrorKind::NotFound.into()) } else { Ok(found) }
 }
 
 async fn bind_at(
     settings: &ListenerSettings,
-    addresses: &SortedSet<SocketAddr>,
+    addresses: &BTreeSet<SocketAddr>,
 ) -> Result<Vec<Listener>, BindError> {
     let mut bound: Vec<Listener> = Vec::new();
     let mut missing = None;

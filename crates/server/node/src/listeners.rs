@@ -1,5 +1,6 @@
 //! The sockets of a node: bound first, because what is advertised may depend on the port, served once there is a node.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::{IpAddr, ToSocketAddrs};
 use std::sync::Arc;
@@ -12,7 +13,6 @@ use net::server::{
     BindError, ConnectionLimits, FirstRequestLimits, Listener, ListenerSettings, Server, ServerSettings,
 };
 use tokio::sync::watch;
-use types::SortedMap;
 
 use crate::broker_options::client_quota_windows;
 use crate::directories::KnownPort;
@@ -262,12 +262,12 @@ fn connection_limits(config: &NodeConfig, side: Side, descriptors: Descriptors) 
 }
 
 /// The addresses of a host in `max.connections.per.ip.overrides`; one that cannot be resolved is logged and ignored.
-fn by_address(host: &str, limit: usize) -> SortedMap<IpAddr, usize> {
+fn by_address(host: &str, limit: usize) -> BTreeMap<IpAddr, usize> {
     match (host, 0).to_socket_addrs() {
         Ok(addresses) => addresses.map(|address| (address.ip(), limit)).collect(),
         Err(error) => {
             tracing::warn!(host, %error, "max.connections.per.ip.overrides names a host without address");
-            SortedMap::new()
+            BTreeMap::new()
         }
     }
 }

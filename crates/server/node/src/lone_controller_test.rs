@@ -1,5 +1,6 @@
 //! A controller alone, and a broker on another node that follows it.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -22,7 +23,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::MetadataResponse;
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
-use types::{Mutex, NodeId, SortedSet};
+use types::{Mutex, NodeId};
 
 use crate::assembly::{Progress, Silent};
 use crate::directories::forget_directory;
@@ -226,7 +227,7 @@ async fn clients_are_sent_to_each_live_broker_for_administration() {
     let other = [("node.id", "2")];
     let _other = start_broker_with(&SimulatedDisk::default(), &network, &cluster_id, &other).await;
     let broker = start_broker(&SimulatedDisk::default(), &network, &cluster_id).await;
-    let mut named = SortedSet::new();
+    let mut named = BTreeSet::new();
     // The random numbers of a simulated node are always the same.
     for _ in 0..20 {
         let request = MetadataRequest { topics: Some(Vec::new()), ..Default::default() };

@@ -270,7 +270,7 @@ async fn the_controller_is_told_in_which_directory_each_replica_lies() {
     node.open(Silent).await.expect("opened");
     create(&node, "t", 4).await;
     let told = directories_told(&node, "t").await;
-    assert_eq!(told.iter().collect::<types::SortedSet<_>>().len(), 2, "both are used");
+    assert_eq!(told.iter().collect::<std::collections::BTreeSet<_>>().len(), 2, "both are used");
     node.stop().await.expect("it stops cleanly");
     disk.release_locks();
     // A log that was moved to the other directory while the node was stopped.

@@ -1,6 +1,7 @@
 //! Two nodes in one process, each with its own controller that knows the other as a broker: requests of a broker to
 //! others.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,7 +38,7 @@ use transaction_coordinator::{
     TransactionRequest, TransactionShard, TransactionState,
 };
 use types::{
-    ErrorCode, Mutex, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence, SortedMap,
+    ErrorCode, Mutex, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence,
     TransactionVersion, Uuid,
 };
 
@@ -55,7 +56,7 @@ const SECOND: NodeId = NodeId(2);
 
 /// The services by address: a node's handlers, or `None` for an address that accepts connections but never answers.
 #[derive(Clone, Default)]
-struct Network(Arc<Mutex<SortedMap<String, Option<Handlers>>>>);
+struct Network(Arc<Mutex<BTreeMap<String, Option<Handlers>>>>);
 
 impl Network {
     fn connector(&self) -> Connector {

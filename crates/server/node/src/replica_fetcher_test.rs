@@ -1,5 +1,6 @@
 //! A broker that follows another one, whose responses come from a real log.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,7 +32,7 @@ use storage::{AppendContext, Log, OpenOptions, ReadRequest, ReadUpTo};
 use tokio::io::duplex;
 use tokio::sync::watch;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, Mutex, NodeId, Offset, PartitionIndex, SortedMap, Uuid};
+use types::{ErrorCode, LeaderEpoch, Mutex, NodeId, Offset, PartitionIndex, Uuid};
 
 use crate::assembly::Silent;
 use crate::cold_fetch_test::Watchdog;
@@ -53,7 +54,7 @@ pub(super) struct LeaderState {
     pub(super) log: Log,
     is_reachable: watch::Sender<bool>,
     /// The partitions of the session.
-    pub(super) asked: Mutex<SortedMap<(Uuid, i32), FetchPartition>>,
+    pub(super) asked: Mutex<BTreeMap<(Uuid, i32), FetchPartition>>,
     /// Whether the replica must not report records before they are flushed.
     pub(super) flushing: Mutex<Option<Arc<Partition>>>,
     /// The error instead of the next records.

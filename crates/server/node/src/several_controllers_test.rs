@@ -1,5 +1,6 @@
 //! Three nodes that are both broker and controller.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use config::NodeConfig;
@@ -11,7 +12,7 @@ use protocol::api;
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use protocol::messages::create_topics_response::CreateTopicsResponse;
 use tokio::time::{Instant, timeout};
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::assembly::Silent;
 use crate::node_test::{config, environment};
@@ -55,7 +56,7 @@ async fn start_node(id: NodeId, network: &Network) -> Node {
     node
 }
 
-async fn start() -> (Network, SortedMap<NodeId, Node>) {
+async fn start() -> (Network, BTreeMap<NodeId, Node>) {
     let network = Network::default();
     let [one, two, three] = IDS.map(|id| start_node(id, &network));
     let (one, two, three) = timeout(MINUTE, async { tokio::join!(one, two, three) }).await.expect("in time");
@@ -63,7 +64,7 @@ async fn start() -> (Network, SortedMap<NodeId, Node>) {
 }
 
 /// Waits until all `nodes` know the same leader, which is one of them.
-async fn leader(nodes: &SortedMap<NodeId, Node>) -> NodeId {
+async fn leader(nodes: &BTreeMap<NodeId, Node>) -> NodeId {
     let agreed = async {
         loop {
             let known: Vec<_> = nodes.values().map(|node| node.broker().controller().quorum()).collect();
@@ -90,7 +91,7 @@ async fn create_topic(node: &Node, name: &str) {
 }
 
 /// Waits until every broker knows it.
-async fn know(nodes: &SortedMap<NodeId, Node>, what: &str, is_so: impl Fn(&MetadataImage) -> bool) {
+async fn know(nodes: &BTreeMap<NodeId, Node>, what: &str, is_so: impl Fn(&MetadataImage) -> bool) {
     for (id, node) in nodes {
         let mut images = node.broker().metadata().committed();
         let known = timeout(MINUTE, images.wait_for(|image| is_so(image))).await;

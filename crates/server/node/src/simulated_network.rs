@@ -1,5 +1,6 @@
 //! A network between nodes of one process, for tests.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, MutexGuard};
 
 use net::Service;
@@ -7,7 +8,7 @@ use net::client::Connector;
 use net::server::{Server, ServerSettings};
 use tokio::io::{DuplexStream, duplex};
 use tokio::task::AbortHandle;
-use types::{Mutex, NodeId, SortedMap, SortedSet};
+use types::{Mutex, NodeId};
 
 /// Listeners by address, and the connections to them.
 #[derive(Clone, Default)]
@@ -15,9 +16,9 @@ pub(crate) struct Network(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    listeners: SortedMap<String, (NodeId, Accept)>,
+    listeners: BTreeMap<String, (NodeId, Accept)>,
     /// Nodes that reach nobody, and that nobody reaches.
-    cut: SortedSet<NodeId>,
+    cut: BTreeSet<NodeId>,
     connections: Vec<([NodeId; 2], AbortHandle)>,
 }
 

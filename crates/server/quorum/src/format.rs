@@ -4,6 +4,7 @@
 //! of a dynamic quorum. The records that the first controller writes are in it, too, or in `bootstrap.checkpoint` of every
 //! directory. `meta.properties` comes last, because it marks a directory as ready.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
@@ -12,7 +13,7 @@ use metadata::{MetadataRecord, MetadataVersion, RecordError, encode_record};
 use raft::{Endpoints, KRaftVersion, OffsetAndEpoch, ReplicaKey, VoterNode, VoterSet};
 use storage::checkpoint::MetaProperties;
 use storage::log_dirs::{DataDirectory, DataDirectoryError};
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::METADATA_LOG_DIRECTORY;
 use crate::bootstrap_file;
@@ -67,7 +68,7 @@ pub enum NewQuorum {
 }
 
 /// Voters and their endpoints.
-pub type Voters = SortedMap<ReplicaKey, Endpoints>;
+pub type Voters = BTreeMap<ReplicaKey, Endpoints>;
 
 /// Why directories were not formatted.
 #[derive(Debug, thiserror::Error)]

@@ -1,5 +1,6 @@
 //! Reads the metadata log batch by batch, on a thread that may block.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, MutexGuard};
 
@@ -9,7 +10,7 @@ use raft::snapshot::{SnapshotFileName, SnapshotFileState};
 use raft::{OffsetAndEpoch, ReplicaLog};
 use record::Batches;
 use storage::{Log, ReadRequest, ReadUpTo};
-use types::{LeaderEpoch, Mutex, Offset, SortedSet};
+use types::{LeaderEpoch, Mutex, Offset};
 
 use crate::metadata_batch::{MetadataBatch, MetadataBatchError};
 use crate::metadata_log::MetadataLogError;
@@ -25,7 +26,7 @@ pub struct MetadataReader {
     disk: Disk,
     directory: PathBuf,
     /// Complete snapshots at or after the log's start.
-    snapshots: Arc<Mutex<SortedSet<OffsetAndEpoch>>>,
+    snapshots: Arc<Mutex<BTreeSet<OffsetAndEpoch>>>,
 }
 
 impl MetadataReader {
@@ -33,7 +34,7 @@ impl MetadataReader {
         log: Arc<Log>,
         disk: Disk,
         directory: PathBuf,
-        snapshots: SortedSet<OffsetAndEpoch>,
+        snapshots: BTreeSet<OffsetAndEpoch>,
     ) -> Self {
         Self { log, disk, directory, snapshots: Arc::new(Mutex::new(snapshots)) }
     }
@@ -44,7 +45,7 @@ impl MetadataReader {
     }
 
     /// The snapshots, locked.
-    pub(crate) fn snapshots(&self) -> MutexGuard<'_, SortedSet<OffsetAndEpoch>> {
+    pub(crate) fn snapshots(&self) -> MutexGuard<'_, BTreeSet<OffsetAndEpoch>> {
         self.snapshots.lock()
     }
 

@@ -1,5 +1,6 @@
 //! Requests to the other controllers: several at a time, each with its id.
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +10,7 @@ use net::client::{CallError, Connector, SaslLogin};
 use protocol::messages::update_raft_voter_response::UpdateRaftVoterResponse;
 use protocol::messages::vote_response::VoteResponse;
 use raft::{Endpoint, QuorumRequest, QuorumResponse, RequestId};
-use types::{ErrorCode, LeaderEpoch, NodeId, SortedMap};
+use types::{ErrorCode, LeaderEpoch, NodeId};
 
 use crate::QuorumActivity;
 use crate::observer::ControllerCalls;
@@ -33,7 +34,7 @@ pub(crate) struct PeerCalls {
     login: Option<SaslLogin>,
     request_timeout: Duration,
     /// A Fetch waits for records, and must not delay a vote: it has a connection of its own.
-    connections: SortedMap<(Endpoint, bool), ControllerCalls>,
+    connections: BTreeMap<(Endpoint, bool), ControllerCalls>,
     open: TaskSet<Answer>,
     activity: Arc<QuorumActivity>,
 }
@@ -46,7 +47,7 @@ impl PeerCalls {
         request_timeout: Duration,
         activity: Arc<QuorumActivity>,
     ) -> Self {
-        let (connections, open) = (SortedMap::new(), TaskSet::new());
+        let (connections, open) = (BTreeMap::new(), TaskSet::new());
         Self { node_id, connector, login, request_timeout, connections, open, activity }
     }
 

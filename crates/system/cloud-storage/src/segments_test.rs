@@ -1,5 +1,6 @@
 //! Segments in a simulated store, also with RSA keys. The suite `cluster-tiered` shares real ones with the plug-ins themselves.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use rsa::PrivateKey;
 use rsa::pkcs8::{EncodePrivateKey, EncodePublicKey};
 use serde_json::{Value, json};
 use tiering::{Cleaned, RemoteSegment, SegmentId};
-use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, SortedMap, TopicIdPartition};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
 
 use crate::open_segments;
 
@@ -62,7 +63,7 @@ fn batches() -> Vec<u8> {
     (0..1000_u32).map(|number| (number * number / 7) as u8).collect()
 }
 
-fn indexes() -> SortedMap<Index, Vec<u8>> {
+fn indexes() -> BTreeMap<Index, Vec<u8>> {
     [(Index::Offsets, &b""[..]), (Index::Times, b"ti"), (Index::Producers, b"pro"), (Index::Epochs, b"epoc")]
         .map(|(index, content)| (index, content.to_vec()))
         .into()

@@ -8,7 +8,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use io::disk::OpenMode;
 use io::{Blocking, Disk, DiskFile};
-use types::ColdSort;
 
 use crate::store::READ_BYTES_MAX;
 use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
@@ -135,7 +134,7 @@ impl Directory {
         let slash = |is_directory| if is_directory { "/" } else { "" };
         let mut names: Vec<_> =
             entries.iter().map(|it| format!("{directory}{}{}", it.name, slash(it.is_directory))).collect();
-        names.cold_sort();
+        names.sort();
         for name in names {
             let is_wanted = name.starts_with(prefix) && name.as_str() > after;
             if objects.len() == OBJECTS_OF_PAGE {

@@ -1,5 +1,6 @@
 //! A store on a simulated disk, with the faults that a test sets.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
@@ -9,7 +10,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk, Entropy};
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use crate::directory::Directory;
 use crate::{Cause, Key, ObjectStore, Page, StoreError, Upload};
@@ -52,7 +53,7 @@ pub struct SimulatedStore {
     objects: Arc<dyn ObjectStore>,
     clock: Clock,
     entropy: Entropy,
-    faults: Arc<Mutex<SortedMap<Operation, Fault>>>,
+    faults: Arc<Mutex<BTreeMap<Operation, Fault>>>,
 }
 
 struct SimulatedUpload(SimulatedStore, Box<dyn Upload>);
@@ -85,7 +86,7 @@ impl SimulatedStore {
         };
     }
 
-    fn faults(&self) -> MutexGuard<'_, SortedMap<Operation, Fault>> {
+    fn faults(&self) -> MutexGuard<'_, BTreeMap<Operation, Fault>> {
         self.faults.lock()
     }
 

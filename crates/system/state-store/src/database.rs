@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use topology::StateError;
 use topology::runtime::{Keyspace, TaskId};
-use types::{ColdSort, PartitionIndex};
+use types::PartitionIndex;
 
 use crate::engine::{Engine, Space, memtable_bytes};
 use crate::error::DirectoryError;
@@ -56,7 +56,7 @@ impl Database {
             })
         };
         let mut tasks: Vec<_> = self.0.spaces.lock().keys().filter_map(task).collect();
-        tasks.cold_sort();
+        tasks.sort();
         tasks
     }
 

@@ -6,7 +6,7 @@
 //! Kafka's format has only the last batch of each producer, but a producer may retry five. The earlier ones follow the entries, within the
 //! checksum, where Kafka does not read.
 
-use types::SortedMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use bytes::Buf;
 use record::checksum::crc32c;
 use replication::ProducerState;
 use replication::producer_state::{BatchMetadata, ProducerEntry};
-use types::{Offset, ProducerEpoch, ProducerId, SortedSet};
+use types::{Offset, ProducerEpoch, ProducerId};
 
 use crate::LogError;
 use crate::files::{DELETED, FileKind, LogDirectory};
@@ -105,7 +105,7 @@ fn decode_batch(fields: &mut &[u8]) -> BatchMetadata {
 pub(crate) struct ProducerSnapshots {
     directory: LogDirectory,
     /// The files by offset, and whether their content is durable.
-    files: SortedMap<Offset, Durability>,
+    files: BTreeMap<Offset, Durability>,
     /// Offset of the newest snapshot from which the state was loaded, or to which it was saved.
     last_offset: Offset,
 }
@@ -126,7 +126,7 @@ impl ProducerSnapshots {
         self.files.last_key_value().map(|(offset, _)| *offset)
     }
 
-    pub(crate) fn offsets(&self) -> SortedSet<Offset> {
+    pub(crate) fn offsets(&self) -> BTreeSet<Offset> {
         self.files.keys().copied().collect()
     }
 
@@ -217,11 +217,7 @@ impl ProducerSnapshots {
     }
 
     /// Removes snapshots that are not at the start of a segment, except the newest `kept` above all of them.
-    pub(crate) fn remove_strays(
-        &mut self,
-        segments: &SortedSet<Offset>,
-        kept: usize,
-    ) -> Result<(), LogError> {
+    pub(crate) fn remove_strays(&mut self, segments: &BTreeSet<Offset>, kept: usize) -> Result<(), LogError> {
         let mut strays: Vec<Offset> =
             self.files.keys().copied().filter(|offset| !segments.contains(offset)).collect();
         for _ in 0..kept {

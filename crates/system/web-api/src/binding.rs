@@ -1,9 +1,8 @@
 //! The sockets for a host name.
 
+use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs, UdpSocket};
-
-use types::SortedSet;
 
 /// The addresses of a listener's host, which may have the brackets of IPv6. An empty host means every interface: the socket for IPv6 also
 /// accepts IPv4, and a machine without IPv6 gets one for IPv4.
@@ -16,7 +15,7 @@ pub fn look_up(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
             vec![(Ipv6Addr::UNSPECIFIED, port).into()]
         }
         "" => vec![(Ipv4Addr::UNSPECIFIED, port).into()],
-        host => Vec::from_iter((host, port).to_socket_addrs()?.collect::<SortedSet<_>>()),
+        host => Vec::from_iter((host, port).to_socket_addrs()?.collect::<BTreeSet<_>>()),
     })
 }
 

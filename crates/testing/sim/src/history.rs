@@ -1,6 +1,8 @@
 //! The clients' history: their requests, the promises that they received, and what they read.
 
-use types::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::Uuid;
 
 use crate::groups::{CommitId, Groups, Place};
 use crate::invariants::{self, Reading, Seen, Violation};
@@ -11,14 +13,14 @@ use crate::transactions::Transactions;
 #[derive(Debug, Default)]
 pub(crate) struct History {
     /// Topics by id, including deleted ones.
-    pub(crate) topics: SortedMap<Uuid, Topic>,
+    pub(crate) topics: BTreeMap<Uuid, Topic>,
     /// Names whose creation was requested but not answered, with their number of partitions.
-    pub(crate) uncertain_names: SortedMap<String, (TopicKind, usize)>,
+    pub(crate) uncertain_names: BTreeMap<String, (TopicKind, usize)>,
     /// Records that were sent, by the topic's name (which may have been created again) and the partition: values and
     /// timestamps.
-    pub(crate) sent: SortedMap<(String, i32), SortedMap<String, i64>>,
+    pub(crate) sent: BTreeMap<(String, i32), BTreeMap<String, i64>>,
     /// Assigned producer ids.
-    pub(crate) producer_ids: SortedSet<i64>,
+    pub(crate) producer_ids: BTreeSet<i64>,
     pub(crate) groups: Groups,
     pub(crate) transactions: Transactions,
 }
@@ -77,7 +79,7 @@ pub(crate) enum DiskState {
 #[derive(Debug, Default)]
 pub(crate) struct Partition {
     /// Records that were acknowledged or read, by offset: their values.
-    pub(crate) known: SortedMap<i64, String>,
+    pub(crate) known: BTreeMap<i64, String>,
     /// Every record below survives the death of the process.
     pub(crate) promised_end: i64,
     /// Every record below survives a power failure even with `page-cache`.
@@ -149,12 +151,12 @@ impl History {
 
     /// Names of topics that were deleted, which can be used again.
     pub(crate) fn freed_names(&self) -> Vec<String> {
-        let taken: SortedSet<&String> = (self.topics.values())
+        let taken: BTreeSet<&String> = (self.topics.values())
             .filter(|topic| topic.fate != TopicState::Deleted)
             .map(|topic| &topic.name)
             .chain(self.uncertain_names.keys())
             .collect();
-        let deleted: SortedSet<&String> = self.topics.values().map(|topic| &topic.name).collect();
+        let deleted: BTreeSet<&String> = self.topics.values().map(|topic| &topic.name).collect();
         deleted.difference(&taken).map(|name| (*name).clone()).collect()
     }
 
@@ -213,11 +215,11 @@ impl History {
         name: &str,
         index: i32,
         (compaction, disk): (Compaction, DiskState),
-        known: &SortedMap<i64, String>,
+        known: &BTreeMap<i64, String>,
         records: &[Seen],
-    ) -> SortedSet<String> {
-        let seen: SortedSet<&String> = known.values().chain(records.iter().map(|it| &it.value)).collect();
-        let sent = self.sent.get(&(name.to_owned(), index)).into_iter().flat_map(SortedMap::keys);
+    ) -> BTreeSet<String> {
+        let seen: BTreeSet<&String> = known.values().chain(records.iter().map(|it| &it.value)).collect();
+        let sent = self.sent.get(&(name.to_owned(), index)).into_iter().flat_map(BTreeMap::keys);
         let unseen = sent.filter(|text| !seen.contains(text)).filter_map(|text| keyed(text));
         let may_be_gone = |it: &Keyed<'_>| match disk {
             DiskState::Works => compaction == Compaction::TombstonesGo && it.is_tombstone,

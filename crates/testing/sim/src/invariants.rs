@@ -8,9 +8,8 @@
 //! `member_epochs_never_fall`, `epochs_are_fenced_for_a_reason`, `members_stay_for_their_session`, `coordinators_load`,
 //! `groups_become_stable`; and those of transactions, in `transactions`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-
-use types::{SortedMap, SortedSet};
 
 use crate::history::{Compaction, Partition, TopicKind};
 use crate::keyed::keyed;
@@ -83,12 +82,12 @@ pub(crate) fn offsets_ascend(place: &str, reading: &Reading) -> Checked {
 pub(crate) fn last_record_of_each_key_stays(
     place: &str,
     compaction: Compaction,
-    known: &SortedMap<i64, String>,
-    unseen: &SortedSet<String>,
+    known: &BTreeMap<i64, String>,
+    unseen: &BTreeSet<String>,
     reading: &Reading,
 ) -> Checked {
-    let read: SortedMap<i64, &String> = reading.records.iter().map(|it| (it.offset, &it.value)).collect();
-    let mut last: SortedMap<&str, (i64, &String)> = SortedMap::new();
+    let read: BTreeMap<i64, &String> = reading.records.iter().map(|it| (it.offset, &it.value)).collect();
+    let mut last: BTreeMap<&str, (i64, &String)> = BTreeMap::new();
     for (offset, text) in known.iter().map(|(offset, text)| (*offset, text)).chain(read.clone()) {
         let Some(keyed) = keyed(text) else { continue };
         let newest = last.entry(keyed.key).or_insert((offset, text));
@@ -109,7 +108,7 @@ pub(crate) fn last_record_of_each_key_stays(
 }
 
 /// Every record is one that was sent to this partition, byte for byte, with its timestamp.
-pub(crate) fn record_was_sent(place: &str, sent: Option<&SortedMap<String, i64>>, record: &Seen) -> Checked {
+pub(crate) fn record_was_sent(place: &str, sent: Option<&BTreeMap<String, i64>>, record: &Seen) -> Checked {
     let Seen { offset, timestamp, value } = record;
     match sent.and_then(|sent| sent.get(value)) {
         Some(sent) if sent == timestamp => Ok(()),
@@ -122,7 +121,7 @@ pub(crate) fn record_was_sent(place: &str, sent: Option<&SortedMap<String, i64>>
 }
 
 /// An offset that was acknowledged or read once keeps its record, as long as that exists.
-pub(crate) fn offset_keeps_its_record(place: &str, known: &SortedMap<i64, String>, record: &Seen) -> Checked {
+pub(crate) fn offset_keeps_its_record(place: &str, known: &BTreeMap<i64, String>, record: &Seen) -> Checked {
     let Seen { offset, value, .. } = record;
     match known.get(offset) {
         Some(known) if known != value => {
@@ -158,8 +157,8 @@ pub(crate) fn log_start_moves_on_request(
 
 /// No record exists twice, and the records of one idempotent producer are in the order in which it sent them.
 pub(crate) fn producers_are_idempotent(place: &str, records: &[Seen]) -> Checked {
-    let mut last: SortedMap<&str, (u64, i64)> = SortedMap::new();
-    let mut offsets: SortedMap<&str, i64> = SortedMap::new();
+    let mut last: BTreeMap<&str, (u64, i64)> = BTreeMap::new();
+    let mut offsets: BTreeMap<&str, i64> = BTreeMap::new();
     for record in records {
         if let Some(before) = offsets.insert(&record.value, record.offset) {
             let detail = format!("{place}: {} at {before} and {}", record.value, record.offset);
@@ -221,11 +220,11 @@ mod tests {
         let known = [(1, "p0-1-k1-"), (2, "p0-2-k2-"), (3, "p0-3-k1-"), (4, "p0-4-k3!-")];
         let known = known.map(|(offset, text)| (offset, text.to_owned())).into();
         let reading = |offsets: &[i64]| {
-            let texts: &SortedMap<i64, String> = &known;
+            let texts: &BTreeMap<i64, String> = &known;
             let records = offsets.iter().map(|offset| seen(*offset, &texts[offset])).collect();
             Reading { log_start: 1, high_watermark: 5, records }
         };
-        let (none, name) = (SortedSet::new(), Some("last_record_of_each_key_stays"));
+        let (none, name) = (BTreeSet::new(), Some("last_record_of_each_key_stays"));
         let check_last = |compaction, offsets: &[i64], expected| {
             let result = last_record_of_each_key_stays("p", compaction, &known, &none, &reading(offsets));
             check(result, expected);
@@ -244,10 +243,10 @@ mod tests {
         let partition = Partition { promised_end: 4, ..Partition::default() };
         check(nothing_promised_is_lost("p", &partition, 3), Some("nothing_promised_is_lost"));
         check(nothing_promised_is_lost("p", &partition, 4), None);
-        let sent = SortedMap::from([("a".to_owned(), 5)]);
+        let sent = BTreeMap::from([("a".to_owned(), 5)]);
         check(record_was_sent("p", None, &seen(0, "a")), Some("record_was_sent"));
         check(record_was_sent("p", Some(&sent), &seen(0, "a")), None);
-        let known = SortedMap::from([(0, "b".to_owned())]);
+        let known = BTreeMap::from([(0, "b".to_owned())]);
         check(offset_keeps_its_record("p", &known, &seen(0, "a")), Some("offset_keeps_its_record"));
     }
 }

@@ -3,7 +3,7 @@
 //! The invariants: `aborted_records_are_not_seen`, `transactions_are_all_or_nothing`, `committed_transactions_stay`,
 //! `offsets_go_with_their_transaction`, `last_stable_offsets_never_fall`, `last_stable_offsets_move_on`.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::invariants::Violation;
 
@@ -26,7 +26,7 @@ enum Ending {
 struct Transaction {
     ending: Ending,
     /// Its acknowledged records: topic and value.
-    records: SortedSet<(usize, String)>,
+    records: BTreeSet<(usize, String)>,
     /// The offset that it commits for the group with its producer's name, if acknowledged.
     offset: Option<i64>,
 }
@@ -35,11 +35,11 @@ struct Transaction {
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
     /// By the prefix of its records.
-    all: SortedMap<String, Transaction>,
+    all: BTreeMap<String, Transaction>,
     /// The last stable offset of each topic, according to the last response.
     last_stable: [i64; 2],
     /// Transactions before a power failure that may have removed any part of them, with the offset of each.
-    voided: SortedMap<String, Option<i64>>,
+    voided: BTreeMap<String, Option<i64>>,
 }
 
 impl Transactions {
@@ -54,7 +54,7 @@ impl Transactions {
     /// A transaction begins; its records begin with `name` and a dash.
     pub(crate) fn begins(&mut self, name: &str) {
         let transaction =
-            Transaction { ending: Ending::NotCommitted, records: SortedSet::new(), offset: None };
+            Transaction { ending: Ending::NotCommitted, records: BTreeSet::new(), offset: None };
         self.all.insert(name.to_owned(), transaction);
     }
 
@@ -103,7 +103,7 @@ impl Transactions {
     /// All records that read_committed consumers see when no transaction is open any more: by topic, the values in
     /// their order.
     pub(crate) fn seen(&mut self, seen: &[Vec<String>; 2]) -> Result<(), Violation> {
-        let mut by_name: SortedMap<&str, SortedSet<(usize, String)>> = SortedMap::new();
+        let mut by_name: BTreeMap<&str, BTreeSet<(usize, String)>> = BTreeMap::new();
         for (topic, values) in seen.iter().enumerate() {
             for value in values {
                 let name = value.rsplit_once('-').map_or("", |(name, _)| name);

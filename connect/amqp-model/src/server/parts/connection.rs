@@ -1,8 +1,7 @@
 //! A connection and its sessions.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::link::{ConnectionId, Opening, Right};
 use super::unit::Transaction;
@@ -77,9 +76,9 @@ pub(crate) struct Connection {
     pub(crate) sending_weight: usize,
     /// Whether it has changed a stored subscription.
     pub(crate) has_settled: bool,
-    pub(crate) sessions: SortedMap<u16, Session>,
-    pub(crate) transactions: SortedMap<u64, Transaction>,
-    pub(crate) grants: SortedSet<(DestinationId, Right)>,
+    pub(crate) sessions: BTreeMap<u16, Session>,
+    pub(crate) transactions: BTreeMap<u64, Transaction>,
+    pub(crate) grants: BTreeSet<(DestinationId, Right)>,
     /// For the frame that has waited.
     pub(crate) answer: Option<Result<DestinationId, Error>>,
 }
@@ -92,9 +91,9 @@ pub(crate) struct Session {
     pub(crate) client_window: u32,
     pub(crate) next_delivery: u32,
     /// By handle. `None`: the server has detached the link, and the client has not answered yet.
-    pub(crate) links: SortedMap<u32, Option<LinkId>>,
+    pub(crate) links: BTreeMap<u32, Option<LinkId>>,
     /// By delivery id.
-    pub(crate) unsettled: SortedMap<u32, (LinkId, Span)>,
+    pub(crate) unsettled: BTreeMap<u32, (LinkId, Span)>,
     /// The delivery whose further frames wait for room.
     pub(crate) partial: Option<Partial>,
 }

@@ -1,8 +1,7 @@
 //! What a transaction holds.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-use types::SortedSet;
 
 use super::link::Ticket;
 use crate::codec::Fields;
@@ -62,9 +61,9 @@ pub(crate) struct Transaction {
     /// Why it cannot be committed.
     pub(crate) failure: Option<Error>,
     /// The links on which a message of it has started and not ended. It cannot be committed without that message.
-    pub(crate) incomplete: SortedSet<LinkId>,
+    pub(crate) incomplete: BTreeSet<LinkId>,
     /// The queues that had no room for its messages. Its unit has a ticket while the commit waits for them.
-    pub(crate) full_queues: SortedSet<DestinationId>,
+    pub(crate) full_queues: BTreeSet<DestinationId>,
 }
 
 /// The id in a `transactional-state` or a `discharge`.

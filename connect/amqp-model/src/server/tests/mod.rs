@@ -8,9 +8,8 @@ mod rejections;
 mod semantics;
 mod stops;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use crate::codec::{Fields, Value, Writer, codes};
 use crate::frames::{AMQP_HEADER, Frame, Output};
@@ -25,10 +24,10 @@ type StoredRecord = (Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
 /// `None` in a log is a marker, or an aborted record.
 #[derive(Default)]
 struct Brokers {
-    logs: SortedMap<(Arc<str>, usize), Vec<Option<StoredRecord>>>,
+    logs: BTreeMap<(Arc<str>, usize), Vec<Option<StoredRecord>>>,
     /// Of each topic, beyond the first.
     further_partitions: usize,
-    state: SortedMap<String, Vec<u8>>,
+    state: BTreeMap<String, Vec<u8>>,
     /// The topic whose partitions have no leader.
     unavailable: Option<&'static str>,
 }
@@ -48,7 +47,7 @@ impl Brokers {
 
     fn commit(&mut self, commit: Commit) -> Vec<Written> {
         let written = commit.sends.iter().map(|it| self.append(it)).collect();
-        for topic in SortedSet::from_iter(commit.sends.iter().map(|it| it.topic.clone())) {
+        for topic in BTreeSet::from_iter(commit.sends.iter().map(|it| it.topic.clone())) {
             self.logs.entry((topic, 0)).or_default().push(None);
         }
         for (key, value) in commit.records {
@@ -94,7 +93,7 @@ struct Client {
     next_delivery: u32,
     delivery_count: u32,
     /// By delivery id.
-    sending: SortedMap<u32, u32>,
+    sending: BTreeMap<u32, u32>,
     received: Vec<(u32, u32)>,
     transaction: Option<Vec<u8>>,
     is_asking: bool,
@@ -113,8 +112,8 @@ struct World {
     commit: Option<Commit>,
     clients: Vec<Client>,
     next_number: u32,
-    accepted: SortedSet<u32>,
-    seen: SortedSet<u32>,
+    accepted: BTreeSet<u32>,
+    seen: BTreeSet<u32>,
 }
 
 fn server(brokers: &Brokers) -> Server {
@@ -164,7 +163,7 @@ impl Client {
             input,
             next_delivery: 0,
             delivery_count: 0,
-            sending: SortedMap::new(),
+            sending: BTreeMap::new(),
             received: Vec::new(),
             transaction: None,
             is_asking: false,
@@ -241,7 +240,7 @@ impl World {
     fn new(seed: u64) -> Self {
         let brokers = Brokers::default();
         let (server, sendings, clients, accepted, seen) =
-            (server(&brokers), Vec::new(), Vec::new(), SortedSet::new(), SortedSet::new());
+            (server(&brokers), Vec::new(), Vec::new(), BTreeSet::new(), BTreeSet::new());
         Self {
             seed,
             now_ms: 1,

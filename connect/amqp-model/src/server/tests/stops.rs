@@ -39,7 +39,7 @@ fn a_stop_that_cannot_wait_calls_the_outcome_of_a_running_commit_unknown() {
 fn the_first_commit_into_a_new_state_topic_has_the_whole_state() {
     let mut world = super::outages::committing();
     let mut commit = world.server.next_commit().unwrap();
-    world.brokers.state = SortedMap::new();
+    world.brokers.state = BTreeMap::new();
     world.server.store_all();
     world.server.add_later_changes(&mut commit);
     world.brokers.commit(commit);

@@ -5,7 +5,6 @@ use std::path::Path;
 use config::ConsoleListener;
 use terminal::config_providers;
 use terminal::failure::Failure;
-use types::ColdCollect;
 use web_api::ServerTls;
 use web_console::SignOn;
 
@@ -30,7 +29,7 @@ impl ConsoleFile {
         let Some(path) = path else { return Ok(Self::default()) };
         let mut file = parse(path).map_err(|reason| Failure::usage("config-file", reason))?;
         let wrong = |reason: String| Failure::usage("config-value", reason).about(path.display());
-        config_providers::resolve(&mut file, &std::env::vars_os().cold_collect())
+        config_providers::resolve(&mut file, &std::env::vars_os().collect())
             .map_err(|error| wrong(error.to_string()))?;
         let is_known = |key: &str| {
             ["listener", HOST_NAMES].contains(&key)

@@ -6,7 +6,6 @@ use client::settings::ClientKind;
 use config::{ConsoleListener, Properties};
 use connection::{broker_address, client_settings};
 use terminal::config_providers;
-use types::ColdCollect;
 
 use super::kind::Kind;
 use super::sockets::loopback;
@@ -74,7 +73,7 @@ impl ServiceFile {
             let (key, value) = Properties::parse_assignment(text).map_err(|error| error.to_string())?;
             properties.set(key, value);
         }
-        config_providers::resolve(&mut properties, &std::env::vars_os().cold_collect())
+        config_providers::resolve(&mut properties, &std::env::vars_os().collect())
             .map_err(|error| error.to_string())?;
         let mut client = Properties::default();
         let others = || properties.iter().filter(|(key, _)| !is_common(key) && !(kind.knows)(key));

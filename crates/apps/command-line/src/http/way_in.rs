@@ -4,7 +4,6 @@ use config::NodeConfig;
 use connection::logins::takes_password;
 use node::ServedNode;
 use terminal::failure::{Failure, with_help};
-use types::ColdSort;
 
 /// What a client needs of a listener's settings to trust its certificate.
 const TRUST: [&str; 5] = [
@@ -71,7 +70,7 @@ pub(crate) fn host_names(node: &ServedNode) -> Vec<String> {
 /// be one that only nodes reach, with all rights. That for brokers comes first, because nodes can reach its addresses.
 fn listener<'a>(config: &'a NodeConfig, title: &str, proof: Proof) -> Result<&'a str, String> {
     let mut names: Vec<&str> = config.client_listeners().map(|listener| listener.name.as_str()).collect();
-    names.cold_sort_by_key(|name| **name != config.inter_broker_listener_name);
+    names.sort_by_key(|name| **name != config.inter_broker_listener_name);
     let certificates = |name: &str| {
         let protocol = config.protocol(name);
         // As in Kafka, only its own setting makes a listener with SASL ask for one.

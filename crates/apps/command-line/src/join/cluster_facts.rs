@@ -13,7 +13,7 @@ use client::{ClientConfig, NetworkClient};
 use config::{GROUPS_CERTIFICATE_FIELD, GROUPS_CLAIM, Properties};
 use connection::{broker_address, connect_tcp};
 use terminal::failure::Failure;
-use types::{ColdCollect, NodeId, Uuid};
+use types::{NodeId, Uuid};
 
 use super::refusal::refused;
 use super::{OWN_SETTINGS, peer_settings, replacement};
@@ -84,7 +84,7 @@ pub(super) async fn ask(
         controllers,
         other_ids: (quorum.voters.iter().chain(&quorum.observers).map(|replica| replica.node))
             .chain(replacement::replicas(&topics))
-            .cold_collect(),
+            .collect(),
         own_address: own_address(&address).await,
     })
 }

@@ -12,7 +12,6 @@ use kafka_commands::{load_properties, releases, say};
 use metadata::MetadataVersion;
 use quorum::format::NewQuorum;
 use terminal::output::Format;
-use types::ColdCollect;
 
 use crate::settings::NodeSettings;
 use crate::storage::directory::{DirectoryState, FoundDirectory};
@@ -78,7 +77,7 @@ fn node(options: &Options) -> Outcome<NodeArguments> {
 fn found(settings: &NodeSettings) -> Vec<FoundDirectory> {
     directories(settings)
         .iter()
-        .cold_collect::<BTreeSet<&PathBuf>>()
+        .collect::<BTreeSet<&PathBuf>>()
         .into_iter()
         .map(|path| FoundDirectory::look(path))
         .collect()

@@ -17,7 +17,6 @@ use record_loops::dump::{DumpError, JsonBatch, Output, RecordLines, write_line};
 use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;
 use terminal::output::words;
-use types::ColdSort;
 
 /// The topic and the partition in the output are the name of the file and the number of its directory.
 const RECORD: &str = "  %o\\t%T\\tkey %K\\tvalue %S\\theaders %H\\n";
@@ -85,7 +84,7 @@ fn segments(path: &Path) -> Result<Vec<PathBuf>, Failure> {
     let entries = entries.map_err(|error| Failure::runtime("log-file", error))?;
     let names = entries.iter().map(DirEntry::path);
     let mut segments: Vec<PathBuf> = names.filter(|name| is_named_log(name)).collect();
-    segments.cold_sort();
+    segments.sort();
     if segments.is_empty() {
         return Err(Failure::not_found("log-file", "no .log file is in this directory"));
     }

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use controller_node::scram::{ITERATIONS, ScramMechanism, credential_record};
 use io::Entropy;
 use metadata::MetadataRecord;
-use types::ColdCollect;
 use types::base64;
 
 const ITERATIONS_BY_DEFAULT: u32 = 4096;
@@ -71,7 +70,7 @@ fn split(settings: &str) -> Result<BTreeMap<&str, &str>, String> {
         let quoted = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
         Ok((key, quoted.unwrap_or(value)))
     });
-    pairs.try_cold_collect()
+    pairs.collect()
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! `milena storage format`: writes the same files as `kafka-storage format` of Apache Kafka, except for times and ids.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -11,7 +12,6 @@ use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
 use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::SortedMap;
 
 use super::directory::{DirectoryState, FoundDirectory};
 use super::{NodeArguments, add_scram, directories, initial_controllers};
@@ -144,9 +144,9 @@ pub(crate) fn format_directories(
 }
 
 /// The metadata version of the new cluster, and the requested levels of other features.
-fn features(arguments: &FormatArguments) -> Result<(MetadataVersion, SortedMap<String, i16>), Failure> {
+fn features(arguments: &FormatArguments) -> Result<(MetadataVersion, BTreeMap<String, i16>), Failure> {
     let usage = |message: String| Failure::usage("feature", message);
-    let mut chosen = SortedMap::new();
+    let mut chosen = BTreeMap::new();
     for (name, level) in &arguments.features {
         let level: i16 =
             level.trim().parse().map_err(|_| usage(format!("{name}={level}: a level is a number")))?;
@@ -194,7 +194,7 @@ fn users(
 fn quorum(
     arguments: &FormatArguments,
     settings: &NodeSettings,
-    chosen: &SortedMap<String, i16>,
+    chosen: &BTreeMap<String, i16>,
 ) -> Result<NewQuorum, Failure> {
     let is_static = !settings.config.quorum_voters.is_empty();
     let is_broker = settings.config.roles.is_broker_only();

@@ -197,7 +197,7 @@ pub(super) fn restored(recovery: &Recovery) -> Vec<Value> {
 }
 
 fn adopted(topic: &AdoptedTopic) -> String {
-    let list = |partitions: &types::SortedSet<i32>| {
+    let list = |partitions: &std::collections::BTreeSet<i32>| {
         partitions.iter().map(i32::to_string).collect::<Vec<_>>().join(", ")
     };
     let mut text = format!("restored from its directories, partitions {}", list(&topic.partitions));

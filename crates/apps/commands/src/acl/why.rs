@@ -8,7 +8,7 @@ use security::Principal;
 use security::acl::{Client, Decision, IfNoAcl, StandardAuthorizer};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdSort, Uuid};
+use types::Uuid;
 
 use super::authorizer_settings::AuthorizerSettings;
 use super::principal;
@@ -65,10 +65,10 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
     })?;
     let mut own = arguments.member_of.clone();
     own.extend(user.is_group().then(|| user.clone()));
-    own.cold_sort();
+    own.sort();
     let mut unasked: Vec<Principal> =
         acls.iter().filter(|_| own.is_empty()).filter_map(principal::group_of).collect();
-    unasked.cold_sort();
+    unasked.sort();
     unasked.dedup();
     let authorizer = authorizer(acls, &settings);
     let items = resources.iter().map(|(resource_type, name)| {

@@ -7,7 +7,7 @@ use client::admin::{
     Admin, GroupDescription, GroupMember, MemberTarget, Outcomes, StreamsAssignment, StreamsGroupDescription,
     StreamsGroupDetails,
 };
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 /// The types of groups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,12 +51,8 @@ pub struct Described {
 /// If no broker answers.
 pub async fn describe(admin: &Admin, groups: &[String]) -> Result<Outcomes<String, Described>, ClientError> {
     let plain = |common| Described { common, streams: None };
-    let mut described = admin
-        .describe_groups(groups)
-        .await?
-        .into_iter()
-        .map(|(name, it)| (name, it.map(plain)))
-        .cold_collect();
+    let mut described =
+        admin.describe_groups(groups).await?.into_iter().map(|(name, it)| (name, it.map(plain))).collect();
     let found = admin.describe_share_groups(&absent(&described)).await;
     add(&mut described, found, plain)?;
     let found = admin.describe_streams_groups(&absent(&described), StreamsGroupDetails::default()).await;

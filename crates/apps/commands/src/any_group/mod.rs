@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use client::ClientError;
 use client::admin::{Admin, GroupDescription, OffsetToCommit, Outcomes};
 use types::measures::lag;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 pub(crate) use deliveries::{add_waits_of_leaders, warn_of_rejected_letters};
 pub(crate) use description::GroupType;
@@ -71,12 +71,12 @@ impl<'a> Group<'a> {
                 .map(|(partition, it)| {
                     (partition, it.map(|it| Position { offset: it.start_offset, lag: it.lag }))
                 })
-                .cold_collect());
+                .collect());
         }
         let offsets = self.admin.list_group_offsets(self.name).await?.into_iter();
         Ok(offsets
             .map(|(partition, it)| (partition, Ok(Position { offset: Some(it.offset), lag: None })))
-            .cold_collect())
+            .collect())
     }
 
     /// The offsets of its positions, if all are known.
@@ -85,7 +85,7 @@ impl<'a> Group<'a> {
             .await?
             .into_iter()
             .map(|(partition, position)| Ok((partition, position?.offset)))
-            .try_cold_collect()
+            .collect()
     }
 
     pub(crate) async fn alter_offsets(
@@ -98,7 +98,7 @@ impl<'a> Group<'a> {
         let commit = |(partition, offset)| {
             (partition, OffsetToCommit { offset, leader_epoch: None, metadata: String::new() })
         };
-        self.admin.alter_group_offsets(self.name, &offsets.into_iter().map(commit).cold_collect()).await
+        self.admin.alter_group_offsets(self.name, &offsets.into_iter().map(commit).collect()).await
     }
 
     /// A share group forgets the whole topics of the partitions.
@@ -107,13 +107,13 @@ impl<'a> Group<'a> {
         partitions: Vec<TopicPartition>,
     ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
         if !self.is_share {
-            return self.admin.delete_group_offsets(self.name, &partitions.into_iter().cold_collect()).await;
+            return self.admin.delete_group_offsets(self.name, &partitions.into_iter().collect()).await;
         }
-        let topics = partitions.iter().map(|partition| partition.topic.to_string()).cold_collect();
+        let topics = partitions.iter().map(|partition| partition.topic.to_string()).collect();
         let deleted = self.admin.delete_share_group_offsets(self.name, &topics).await?;
         Ok(partitions
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), deleted.get(&*partition.topic)?.clone())))
-            .cold_collect())
+            .collect())
     }
 }

@@ -6,7 +6,7 @@ use client::admin::Admin;
 use client::admin::restore::RestoredPartition;
 use terminal::failure::Failure;
 use tokio::time::sleep;
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use super::save::{Backup, partitions};
 use super::seen::{State, lacking};
@@ -55,7 +55,7 @@ impl Backup {
 
     /// Notes for each partition the best result of all looks.
     fn compare(&mut self, found: &[RestoredPartition]) {
-        let found: BTreeMap<_, _> = found.iter().map(|it| (&it.name, it)).cold_collect();
+        let found: BTreeMap<_, _> = found.iter().map(|it| (&it.name, it)).collect();
         for (name, seen) in &mut self.partitions {
             let Some(seen) = seen else { continue };
             let (now, found) = (self.status.partitions.get(name).unwrap_or(&seen.latest), found.get(name));

@@ -10,7 +10,7 @@ use client::admin::{Admin, FencedBrokers};
 use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, ErrorCode, NodeId, Offset, TopicPartition};
+use types::{ErrorCode, NodeId, Offset, TopicPartition};
 
 use super::seen::{Seen, State};
 use super::{PAUSE, backup_failure};
@@ -48,7 +48,7 @@ pub(super) async fn save(admin: &Admin, caller: &Caller<'_>, patience: Duration)
         .partitions
         .iter()
         .filter(|(_, it)| it.is_archived && it.is_copying && !backup.losses.is_empty());
-    let suspects: BTreeMap<_, _> = doubled.map(|(name, _)| (name.clone(), Offset(-1))).cold_collect();
+    let suspects: BTreeMap<_, _> = doubled.map(|(name, _)| (name.clone(), Offset(-1))).collect();
     if !suspects.is_empty() {
         caller.warn(format!("{}; segments that the leaders still have are saved again", backup.losses[0]));
         admin.begin_copies(&suspects).await?;
@@ -117,7 +117,7 @@ impl Backup {
             }
             wanted = (self.partitions.iter())
                 .filter_map(|(name, seen)| Some((name.clone(), seen.filter(Seen::is_awaited)?.end)))
-                .cold_collect();
+                .collect();
             needs_round = self.partitions.values().flatten().any(Seen::awaits_round);
             let unanswered = self.names_in(&[State::Unanswered]).count();
             let awaits_leader =
@@ -162,7 +162,7 @@ pub(super) async fn partitions(admin: &Admin) -> Result<BTreeMap<TopicPartition,
     let names = topics.flat_map(|it| {
         (0..it.partitions as i32).map(move |index| TopicPartition::new(it.name.as_str(), index))
     });
-    Ok(names.map(|name| (name, None)).cold_collect())
+    Ok(names.map(|name| (name, None)).collect())
 }
 
 /// Tries a few times, because a coordinator may just be loading its groups.

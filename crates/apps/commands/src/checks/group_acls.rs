@@ -3,7 +3,7 @@
 use client::ClientError;
 use client::admin::acls::{Acl, PermissionType};
 use client::admin::{Admin, NodeDescription};
-use types::{ColdSort, ErrorCode};
+use types::ErrorCode;
 
 use super::finding::{Finding, State};
 use super::{group_settings, named, way_back};
@@ -14,7 +14,7 @@ use crate::tiering::reports::Facts;
 pub fn ignored_by_kafka(check: &'static str, mut acls: Vec<Acl>) -> Option<Finding> {
     acls.retain(|acl| principal::group_of(acl).is_some());
     let allows = |acl: &Acl| acl.permission_type == PermissionType::Allow;
-    acls.cold_sort_by(|first, second| (allows(first), first).cmp(&(allows(second), second)));
+    acls.sort_by(|first, second| (allows(first), first).cmp(&(allows(second), second)));
     let texts: Vec<String> = acls.iter().map(report::text).collect();
     let text = "Apache Kafka would ignore the ACLs for groups of users, also those that deny";
     let help =

@@ -4,7 +4,7 @@ use client::admin::Admin;
 use client::admin::acls::{
     Acl, AclFilter, AclOperation, PatternType, PermissionType, ResourceType, WILDCARD,
 };
-use types::{ColdSort, ErrorCode};
+use types::ErrorCode;
 
 use super::finding::{Finding, State};
 use super::named;
@@ -37,7 +37,7 @@ fn other_writers(acls: &[Acl]) -> Option<Finding> {
     let (mut allowed, denied): (Vec<_>, Vec<_>) =
         of_writing.partition(|acl| acl.permission_type == PermissionType::Allow);
     allowed.retain(|allow| !denied.iter().any(|deny| cancels(deny, allow)));
-    allowed.cold_sort_by(|first, second| first.principal.cmp(&second.principal));
+    allowed.sort_by(|first, second| first.principal.cmp(&second.principal));
     allowed.dedup_by(|first, second| first.principal == second.principal);
     let help = match allowed.len() {
         // A denial for everybody would also stop the registry.

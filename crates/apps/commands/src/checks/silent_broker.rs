@@ -3,7 +3,7 @@
 
 use config::NodeConfig;
 use terminal::output::words;
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use super::finding::{Finding, State};
 use crate::reached::{self, Reached};
@@ -28,8 +28,7 @@ pub async fn check_silent_broker(settings: Option<&NodeConfig>) -> Finding {
         );
     }
     // Bootstrap servers have no ids, so all addresses are numbered.
-    let addresses =
-        (0..).zip(&controllers).map(|(at, (_, address))| (NodeId(at), address.clone())).cold_collect();
+    let addresses = (0..).zip(&controllers).map(|(at, (_, address))| (NodeId(at), address.clone())).collect();
     let mut missing = Vec::new();
     for ((name, address), reached) in
         controllers.iter().zip(reached::controllers(&addresses).await.into_values())

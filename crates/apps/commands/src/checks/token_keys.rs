@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::Secret;
 use client::admin::{Admin, DelegationToken, NodeDescription, Outcomes};
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId};
 
 use super::finding::{Finding, State};
 use super::named;
@@ -32,7 +32,7 @@ fn differences(answers: &Outcomes<NodeId, Vec<DelegationToken>>) -> Vec<String> 
     let Some((first, tokens)) = answers.iter().find_map(|(node, it)| Some((node, it.as_ref().ok()?))) else {
         return Vec::new();
     };
-    let hmacs: BTreeMap<&str, &Secret> = tokens.iter().map(|it| (it.id.as_str(), &it.hmac)).cold_collect();
+    let hmacs: BTreeMap<&str, &Secret> = tokens.iter().map(|it| (it.id.as_str(), &it.hmac)).collect();
     let differs =
         |token: &DelegationToken| hmacs.get(token.id.as_str()).is_some_and(|hmac| **hmac != token.hmac);
     let seen = answers.iter().filter_map(|(node, answer)| match answer {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
 use client::admin::{Admin, ClusterDescription, FencedBrokers, NodeDescription, QuorumDescription};
-use types::{ColdCollect, ColdSort, NodeId};
+use types::NodeId;
 
 use super::stop_effects::{self, EffectKind, StopEffect};
 use crate::connect::with_short_timeouts;
@@ -48,7 +48,7 @@ impl ClusterState {
     /// The brokers that run.
     pub(super) fn in_service(&self) -> BTreeSet<NodeId> {
         let nodes = self.cluster.nodes.iter().filter(|node| !node.is_fenced).map(|node| node.id);
-        nodes.filter(|node| self.reached.get(node) == Some(&Reached::Answers)).cold_collect()
+        nodes.filter(|node| self.reached.get(node) == Some(&Reached::Answers)).collect()
     }
 
     /// The brokers that answer requests.
@@ -64,7 +64,7 @@ impl ClusterState {
         match &self.quorum {
             Ok(quorum) => {
                 let brokers = self.cluster.nodes.iter().map(|broker| broker.id);
-                let stopped = brokers.filter(|id| !in_service.contains(id)).cold_collect();
+                let stopped = brokers.filter(|id| !in_service.contains(id)).collect();
                 effects.extend(stop_effects::on_quorum(node, quorum, &stopped));
             }
             Err(error) => effects.push(StopEffect {
@@ -74,9 +74,7 @@ impl ClusterState {
                 may_pass: true,
             }),
         }
-        effects.cold_sort_by(|one, other| {
-            one.kind.cmp(&other.kind).then_with(|| one.subject.cmp(&other.subject))
-        });
+        effects.sort_by(|one, other| one.kind.cmp(&other.kind).then_with(|| one.subject.cmp(&other.subject)));
         effects
     }
 
@@ -119,13 +117,13 @@ impl ClusterState {
             let listener = controller.listeners.first()?;
             Some((controller.id, address(&listener.host, listener.port)))
         });
-        let mut nodes: BTreeMap<NodeId, NodeAddress> = controllers.cold_collect();
+        let mut nodes: BTreeMap<NodeId, NodeAddress> = controllers.collect();
         nodes.extend(self.cluster.nodes.iter().map(|broker| {
             (broker.id, address(&broker.host, u16::try_from(broker.port).unwrap_or_default()))
         }));
         let leader = self.quorum.as_ref().ok().map(|quorum| quorum.leader);
         let mut nodes: Vec<_> = nodes.into_iter().collect();
-        nodes.cold_sort_by_key(|(node, _)| (Some(*node) == leader, *node));
+        nodes.sort_by_key(|(node, _)| (Some(*node) == leader, *node));
         Ok(nodes)
     }
 }

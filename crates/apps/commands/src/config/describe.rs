@@ -4,7 +4,6 @@ use clap::Args;
 use client::admin::ConfigEntry;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::ColdSort;
 
 use super::resource::{ResourceArgument, entries, unknown_key};
 use super::{all_brokers, value};
@@ -62,7 +61,7 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
         }
         found.retain(|entry| arguments.keys.contains(&entry.name));
     }
-    found.cold_sort_by(|left, right| left.name.cmp(&right.name));
+    found.sort_by(|left, right| left.name.cmp(&right.name));
     let items = found.into_iter().map(|entry| item(entry, &varying)).collect();
     caller.show(&arguments.ask, Report::many(items, View::Table(COLUMNS)))
 }

@@ -6,7 +6,6 @@ use clap::Args;
 use client::admin::{ConfigEntry, ConfigResource};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-use types::ColdCollect;
 
 use super::resource::{ResourceArgument, entries};
 use super::value;
@@ -52,7 +51,7 @@ pub(crate) fn diff(arguments: &DiffArguments, caller: &Caller<'_>) -> Result<(),
         let [left, right] = &resources;
         Ok([values(entries(admin, left).await?, right), values(entries(admin, right).await?, left)])
     })?;
-    let keys: BTreeSet<&String> = left.keys().chain(right.keys()).cold_collect();
+    let keys: BTreeSet<&String> = left.keys().chain(right.keys()).collect();
     let items = keys.into_iter().filter(|key| left.get(*key) != right.get(*key)).map(|key| {
         let value = |side: &Values| value::of_key(key, side.get(key).cloned().flatten());
         Value::object([("name", key.as_str().into()), ("left", value(&left)), ("right", value(&right))])
@@ -70,7 +69,7 @@ fn values(entries: Vec<ConfigEntry>, other: &ConfigResource) -> Values {
     let compared = entries
         .into_iter()
         .filter(|entry| has_counterpart(entry) && !OF_EACH_BROKER.contains(&entry.name.as_str()));
-    compared.map(|entry| (entry.name, entry.value)).cold_collect()
+    compared.map(|entry| (entry.name, entry.value)).collect()
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use config::{KeyFamily, KnownKey, NodeKey};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use super::all_brokers;
 use crate::arguments::ChangeArguments;
@@ -166,7 +166,7 @@ pub(super) fn alter(
         }
         let is_about_letters = resource.resource_type == ResourceType::Group
             && changes.iter().any(|change| change.name.starts_with("errors.deadletterqueue."));
-        let changes = once((resource.clone(), changes)).cold_collect();
+        let changes = once((resource.clone(), changes)).collect();
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
         Failure::of_all(missing::settle(admin, altered).await.1)?;
         if is_about_letters && !arguments.dry_run {

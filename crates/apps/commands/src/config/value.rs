@@ -6,14 +6,13 @@ use std::sync::LazyLock;
 use config::{ConfigError, KnownKey, Measure, Properties};
 use record_formats::duration;
 use terminal::output::{Value, words};
-use types::ColdCollect;
 
 use crate::key_value;
 
 /// The units of all keys, in a map: there are hundreds of keys, and a cluster may have thousands of topics.
 static MEASURES: LazyLock<BTreeMap<&str, Measure>> = LazyLock::new(|| {
     let measured = KnownKey::all().filter_map(|key| Some((key.name(), key.measure()?)));
-    measured.cold_collect()
+    measured.collect()
 });
 
 const NO_LIMIT: [&str; 4] = ["no limit", "unlimited", "for ever", "forever"];

@@ -7,7 +7,7 @@ use client::consumer::IsolationLevel;
 use java_pattern::LinearPattern;
 use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
-use types::{ColdCollect, ColdSort, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::session::Session;
 use crate::connect::with_short_timeouts;
@@ -80,7 +80,7 @@ pub(crate) async fn of_one(admin: &Admin, connector: &Connector) -> Result<Optio
         _ if committed.is_empty() => return Ok(None),
         _ => committed.keys().map(|partition| partition.topic.to_string()).collect(),
     };
-    topics.cold_sort();
+    topics.sort();
     topics.dedup();
     let mut partitions = Vec::new();
     for topic in admin.describe_topics(&topics).await?.into_values() {
@@ -93,7 +93,7 @@ pub(crate) async fn of_one(admin: &Admin, connector: &Connector) -> Result<Optio
     }
     let mut lag = 0_i64;
     for (spec, sign) in [(OffsetSpec::Earliest, -1), (OffsetSpec::Latest, 1)] {
-        let asked: BTreeMap<_, _> = partitions.iter().map(|it| (it.clone(), spec)).cold_collect();
+        let asked: BTreeMap<_, _> = partitions.iter().map(|it| (it.clone(), spec)).collect();
         for (partition, listed) in admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await? {
             let offset = listed?.offset.max(committed.get(&partition).map(|it| it.offset));
             lag = lag.wrapping_add(offset.map_or(0, |it| it.0).wrapping_mul(sign));

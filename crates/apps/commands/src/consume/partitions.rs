@@ -5,7 +5,7 @@ use client::admin::OffsetSpec;
 use client::consumer::{Consumer, ConsumerConfig, OffsetReset};
 use record_formats::printer::{Printer, Stop};
 use record_loops::consume::print_until;
-use types::{ColdCollect, Offset};
+use types::Offset;
 
 use super::ConsumeArguments;
 use super::reading;
@@ -37,7 +37,7 @@ pub(super) async fn print_records(
         OffsetArgument::At(offset) => {
             // Also finds out whether the partitions exist.
             let known = offsets(OffsetSpec::Earliest).await?;
-            known.into_keys().map(|partition| (partition, Offset(offset))).cold_collect()
+            known.into_keys().map(|partition| (partition, Offset(offset))).collect()
         }
         OffsetArgument::BeforeEnd(count) => {
             let (first, mut found) =

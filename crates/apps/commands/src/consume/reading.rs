@@ -7,7 +7,7 @@ use client::consumer::IsolationLevel;
 use client::{ClientError, NetworkClient};
 use terminal::failure::Failure;
 use terminal::log_output;
-use types::{ColdCollect, Offset, PartitionIndex, TopicPartition};
+use types::{Offset, PartitionIndex, TopicPartition};
 
 use super::ConsumeArguments;
 use crate::{missing, patterns};
@@ -42,7 +42,7 @@ pub(super) async fn offsets(
 ) -> Result<Offsets, ClientError> {
     let specs = partitions.iter().map(|partition| (partition.clone(), spec));
     let mut offsets = Offsets::new();
-    for (partition, listed) in Admin::new(client.clone()).list_offsets(&specs.cold_collect(), level).await? {
+    for (partition, listed) in Admin::new(client.clone()).list_offsets(&specs.collect(), level).await? {
         if let Some(offset) = listed?.offset {
             offsets.insert(partition, offset);
         }

@@ -8,7 +8,6 @@ use metadata::MetadataVersion;
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -49,15 +48,15 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
     };
     let update = |level: &i16| FeatureUpdate { level: *level, direction };
     let mut levels: BTreeMap<String, i16> = match arguments.release_version {
-        Some(version) => metadata::release_levels(version).into_iter().cold_collect(),
-        None => arguments.levels.iter().cloned().cold_collect(),
+        Some(version) => metadata::release_levels(version).into_iter().collect(),
+        None => arguments.levels.iter().cloned().collect(),
     };
     if arguments.release_version.is_some() && !arguments.downgrade {
         // An upgrade disables nothing.
         levels.retain(|_, level| *level > 0);
     }
     let updates: BTreeMap<String, FeatureUpdate> =
-        levels.iter().map(|(name, level)| (name.clone(), update(level))).cold_collect();
+        levels.iter().map(|(name, level)| (name.clone(), update(level))).collect();
     caller.ask(&arguments.change.ask, async |admin| {
         let known = admin.describe_features().await?;
         // Nodes list Milena's own features only while they are on.

@@ -5,7 +5,7 @@ use client::ClientError;
 use client::admin::Outcomes;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use crate::any_group::Described;
 use crate::arguments::ChangeArguments;
@@ -64,5 +64,5 @@ fn deletable(described: Outcomes<String, Described>) -> Outcomes<String, ()> {
             let verdict = group.and_then(|group| verdict(&name, group));
             (name, verdict)
         })
-        .cold_collect()
+        .collect()
 }

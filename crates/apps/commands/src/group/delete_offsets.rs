@@ -5,7 +5,7 @@ use client::ClientError;
 use client::admin::GroupDescription;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use crate::any_group::{Group, GroupType};
 use crate::arguments::ChangeArguments;
@@ -49,7 +49,7 @@ pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller
                     Some((_, error)) => Err(error.clone()),
                     None => deletable(found.description.as_ref(), partition),
                 };
-                partitions.map(|it| (it.clone(), verdict(&it))).cold_collect()
+                partitions.map(|it| (it.clone(), verdict(&it))).collect()
             }
             false => found.delete_offsets(partitions.collect()).await?,
         };

@@ -7,7 +7,7 @@ use client::admin::{Admin, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide, words};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::tasks;
 use crate::any_group::{self, Described, Group, GroupType};
@@ -101,9 +101,8 @@ async fn item(
                 partitions.iter().map(move |index| (TopicPartition::new(topic.as_str(), *index), member))
             })
         })
-        .cold_collect();
-    let queries =
-        committed.keys().chain(readers.keys()).map(|it| (it.clone(), OffsetSpec::Latest)).cold_collect();
+        .collect();
+    let queries = committed.keys().chain(readers.keys()).map(|it| (it.clone(), OffsetSpec::Latest)).collect();
     let admin = &with_short_timeouts(admin);
     let ends = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     let starts = extent::starts(admin, &ends).await?;

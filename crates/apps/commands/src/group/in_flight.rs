@@ -6,7 +6,7 @@ use clap::Args;
 use client::admin::{Admin, GroupMember, Outcomes};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::{ColdCollect, ColdSort, NodeId};
+use types::NodeId;
 use waits::{FlightState, QueueReport, RecordsInFlight};
 
 use crate::any_group::{Group, GroupType};
@@ -58,11 +58,10 @@ pub(crate) fn in_flight(arguments: &InFlightArguments, caller: &Caller<'_>) -> R
             ))),
         })?;
     let unlisted: i64 = answers.values().flatten().map(|report| report.unlisted_records).sum();
-    let (mut ranges, failures) = by_broker::split(
-        answers.into_iter().map(|(node, it)| (node, it.map(|it| it.in_flight))).cold_collect(),
-    )?;
-    ranges.cold_sort_by(|one, other| one.partition.cmp(&other.partition));
-    let members = group.members.iter().map(|member| (&*member.member_id, member)).cold_collect();
+    let (mut ranges, failures) =
+        by_broker::split(answers.into_iter().map(|(node, it)| (node, it.map(|it| it.in_flight))).collect())?;
+    ranges.sort_by(|one, other| one.partition.cmp(&other.partition));
+    let members = group.members.iter().map(|member| (&*member.member_id, member)).collect();
     if !unavailable.is_empty() {
         caller.warn(format!(
             "the records in flight of {} are missing: no leader has reported them",
@@ -93,7 +92,7 @@ async fn unavailable(
     answers: &Outcomes<NodeId, QueueReport>,
 ) -> Vec<String> {
     let assigned = members.iter().flat_map(|member| &member.assignment);
-    let names: BTreeSet<String> = assigned.map(|(topic, _)| topic.clone()).cold_collect();
+    let names: BTreeSet<String> = assigned.map(|(topic, _)| topic.clone()).collect();
     let names = Vec::from_iter(names);
     if names.is_empty() {
         return names;

@@ -4,7 +4,6 @@ use clap::Args;
 use client::admin::GroupsFilter;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-use types::ColdSort;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
@@ -59,7 +58,7 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
         Ok((answers, by_broker::without_coordinator(admin, by_broker::GROUPS).await))
     })?;
     let (mut groups, failures) = by_broker::split(answers)?;
-    groups.cold_sort_by(|one, other| one.group.cmp(&other.group));
+    groups.sort_by(|one, other| one.group.cmp(&other.group));
     // A group whose coordinator has just changed may be listed twice.
     groups.dedup_by(|one, other| one.group == other.group);
     let text = arguments.text.as_deref().unwrap_or_default();

@@ -4,7 +4,6 @@ use client::admin::{
     StreamsAssignment, StreamsGroupDescription, StreamsInternalTopic, StreamsMember, StreamsTask,
 };
 use terminal::output::{Column, Value, column, wide};
-use types::ColdSort;
 
 pub(super) const TASKS: &[Column] = &[
     column("TASK", "task"),
@@ -32,7 +31,7 @@ pub(super) fn tasks(group: &StreamsGroupDescription) -> Value {
         rows.extend(all(&member.assignment).chain(coming).map(|task| (task, member)));
     }
     // The ids of subtopologies are numbers.
-    rows.cold_sort_by_key(|(task, member)| {
+    rows.sort_by_key(|(task, member)| {
         (task.subtopology.len(), *task, !member.assignment.active.contains(task))
     });
     Value::list(rows.into_iter().map(|(task, member)| {

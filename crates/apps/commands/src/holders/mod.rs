@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
 use client::admin::{Admin, PartitionDescription};
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 pub(crate) use self::size::size_in_words;
 
@@ -56,7 +56,7 @@ pub(crate) async fn around(admin: &Admin, partitions: &[TopicPartition]) -> Resu
 
 /// The topics of these partitions, each once.
 pub(crate) fn topic_names(partitions: &[TopicPartition]) -> Vec<String> {
-    let names: BTreeSet<String> = partitions.iter().map(|it| it.topic.to_string()).cold_collect();
+    let names: BTreeSet<String> = partitions.iter().map(|it| it.topic.to_string()).collect();
     names.into_iter().collect()
 }
 

@@ -1,9 +1,10 @@
 //! The topics of the values. A command for each of a thousand topics would take longer than Helm waits, so new topics are created together,
 //! and unchanged ones are skipped.
 
+use std::collections::BTreeSet;
+
 use client::admin::{ConfigEntry, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType};
 use terminal::failure::Failure;
-use types::SortedSet;
 
 use super::cluster::Cluster;
 use super::plan::{Plan, Topic};
@@ -43,11 +44,11 @@ pub(super) fn apply(cluster: &Cluster, plan: &Plan) -> Result<(), Failure> {
 }
 
 /// Returns the names of the topics that were created. The command for a single topic tries the others again, and explains why they fail.
-fn create_together(cluster: &Cluster, plan: &Plan, existing: &[TopicReplicas]) -> SortedSet<String> {
+fn create_together(cluster: &Cluster, plan: &Plan, existing: &[TopicReplicas]) -> BTreeSet<String> {
     // Controllers reject a.b if a_b exists, but not if both are in one request.
-    let mut known = SortedSet::from_iter(existing.iter().map(|it| it.topic.name.replace('.', "_")));
+    let mut known = BTreeSet::from_iter(existing.iter().map(|it| it.topic.name.replace('.', "_")));
     let missing = plan.topics.iter().filter(|topic| known.insert(topic.name.replace('.', "_")));
-    let mut created = SortedSet::default();
+    let mut created = BTreeSet::default();
     for topics in Vec::from_iter(missing.filter_map(new_topic)).chunks(TOPICS_PER_REQUEST) {
         let outcomes = cluster.wait(cluster.admin.create_topics(topics, Effect::Apply)).unwrap_or_default();
         for (name, _) in outcomes.into_iter().filter(|(_, outcome)| outcome.is_ok()) {

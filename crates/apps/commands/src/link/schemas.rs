@@ -1,12 +1,13 @@
 //! What stands in the way of a link's schemas. Brokers ask no registries, so the command does.
 
+use std::collections::BTreeMap;
+
 use client::admin::links::{DescribedLink, GivenSetting, LinkFinding};
 use client::admin::{Admin, FencedBrokers};
 use record_formats::registry::failure;
 use registry_client::{RegistryClient, Settings};
 use schemas::json::Json;
 use terminal::failure::Failure;
-use types::SortedMap;
 
 use crate::arguments::ClusterArguments;
 use crate::registry::RegistryArguments;
@@ -77,7 +78,7 @@ impl Registries {
                 ));
             }
         };
-        let known = SortedMap::from_iter(ours.iter().flat_map(|(listed, _)| claims(listed)));
+        let known = BTreeMap::from_iter(ours.iter().flat_map(|(listed, _)| claims(listed)));
         let mut wanted = theirs.iter().flat_map(|(listed, _)| claims(listed));
         match wanted.find(|(what, value)| known.get(what).is_some_and(|own| own != value)) {
             Some((what, _)) => Err((

@@ -7,7 +7,7 @@ use client::admin::{Admin, OffsetSpec, ReplicaFilter};
 use client::consumer::IsolationLevel;
 use config::StorageMode;
 use tokio::time::{Instant, timeout, timeout_at};
-use types::{ColdCollect, NodeId, Offset, TopicPartition};
+use types::{NodeId, Offset, TopicPartition};
 use waits::FactValue;
 
 use super::amount::{Amount, Cut, Log, scaled};
@@ -95,7 +95,7 @@ async fn logs(admin: &Admin, cuts: &[PartitionCut]) -> Vec<(TopicPartition, Opti
 impl Answers {
     async fn ask(&mut self, admin: &Admin, cuts: &[PartitionCut]) -> Option<()> {
         let mut leaders: BTreeMap<_, _> =
-            cuts.iter().filter_map(|(it, leader, _)| Some((it.clone(), (*leader)?))).cold_collect();
+            cuts.iter().filter_map(|(it, leader, _)| Some((it.clone(), (*leader)?))).collect();
         self.extents = extent::of_partitions(admin, leaders.keys().cloned()).await.ok()?;
         leaders.retain(|partition, _| self.extents.get(partition).is_some_and(|it| it.records() > 0));
         if leaders.is_empty() {
@@ -105,9 +105,9 @@ impl Answers {
             Cut::BeforeListed(spec) if leaders.contains_key(partition) => Some((partition.clone(), *spec)),
             _ => None,
         });
-        self.listed = offsets(admin, &queries.cold_collect()).await;
+        self.listed = offsets(admin, &queries.collect()).await;
 
-        let queries = leaders.keys().map(|it| (it.clone(), OffsetSpec::LatestTiered)).cold_collect();
+        let queries = leaders.keys().map(|it| (it.clone(), OffsetSpec::LatestTiered)).collect();
         for (partition, last) in offsets(admin, &queries).await {
             let extent = *self.extents.get(&partition)?;
             let Some(last) = last.filter(|last| *last >= extent.begin) else { continue };
@@ -147,7 +147,7 @@ async fn offsets(
     queries: &BTreeMap<TopicPartition, OffsetSpec>,
 ) -> BTreeMap<TopicPartition, Option<Offset>> {
     let listed = admin.list_offsets(queries, IsolationLevel::ReadUncommitted).await.unwrap_or_default();
-    listed.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset))).cold_collect()
+    listed.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset))).collect()
 }
 
 /// A number about a partition that only brokers of Milena report.

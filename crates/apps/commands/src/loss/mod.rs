@@ -22,7 +22,7 @@ use client::ClientError;
 use client::admin::{Admin, Effect, OffsetSpec, Outcomes, TopicDescription};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use self::amount::Cut;
 pub(crate) use self::settings::warn_of_settings;
@@ -65,7 +65,7 @@ pub(crate) async fn delete_records(
     if cuts.is_empty() {
         return Ok(Outcomes::new());
     }
-    let names: BTreeSet<String> = cuts.keys().map(|it| it.topic.to_string()).cold_collect();
+    let names: BTreeSet<String> = cuts.keys().map(|it| it.topic.to_string()).collect();
     let topics = refusals::of_deleting_records(admin, &Vec::from_iter(names)).await?;
     let allowed: Vec<_> = topics.values().flatten().collect();
     warn(admin, caller, &allowed, &|partition| Some(cuts.get(partition)?.map_or(Cut::All, Cut::Before)))
@@ -102,7 +102,7 @@ async fn within_logs(
     admin: &Admin,
     cuts: &BTreeMap<TopicPartition, Option<Offset>>,
 ) -> Result<Outcomes<TopicPartition, Offset>, ClientError> {
-    let ends = cuts.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).cold_collect();
+    let ends = cuts.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await?;
     let verdict = |partition: &TopicPartition, end: Offset| match cuts.get(partition).copied().flatten() {
         Some(cut) if cut > end => Err(ClientError::Topic {
@@ -116,7 +116,7 @@ async fn within_logs(
         let verdict = listed.and_then(|end| verdict(&partition, end.offset.unwrap_or(Offset(0))));
         (partition, verdict)
     });
-    Ok(verdicts.cold_collect())
+    Ok(verdicts.collect())
 }
 
 async fn warn(

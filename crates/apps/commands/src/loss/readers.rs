@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{Admin, GroupsFilter};
 use terminal::output::words;
 use tokio::time::timeout;
-use types::{ColdCollect, ColdSort, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use crate::any_group::GroupType;
 use crate::caller::Caller;
@@ -31,7 +31,7 @@ pub(super) async fn warn(admin: &Admin, caller: &Caller<'_>, deleted: &Deleted) 
     let mut unread = BTreeMap::new();
     let counted = timeout(SEARCH_TIME_MAX, count(&with_short_timeouts(admin), deleted, &mut unread)).await;
     let mut unread = Vec::from_iter(unread);
-    unread.cold_sort_by_key(|(_, records)| std::cmp::Reverse(*records));
+    unread.sort_by_key(|(_, records)| std::cmp::Reverse(*records));
     for (group, records) in unread.iter().take(GROUPS_NAMED_MAX) {
         caller.warn(format!("group {group} has not read {records} of these records"));
     }
@@ -60,7 +60,7 @@ async fn count(
     let listed = admin.list_groups_by_broker(&GroupsFilter::default()).await?;
     let mut is_complete = listed.values().all(Result::is_ok);
     let types: BTreeMap<_, _> =
-        listed.into_values().flatten().flatten().map(|it| (it.group, it.group_type)).cold_collect();
+        listed.into_values().flatten().flatten().map(|it| (it.group, it.group_type)).collect();
     let names = |is_share: bool| {
         let of_kind = types.iter().filter(|(_, it)| (*it == GroupType::Share.name()) == is_share);
         Vec::from_iter(of_kind.map(|(name, _)| name.clone()))

@@ -8,7 +8,7 @@ use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigEntry, ConfigResource, ConfigSource, Effect, ResourceType};
 use io::Clock;
 use tokio::time::timeout;
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use super::measure::{self, Expiry, PartitionCut};
 use super::readers;
@@ -63,7 +63,7 @@ async fn warn_of_resource(
     let Some(risky) = changes.iter().find(|it| retention::topic_key(&it.name).is_some()) else {
         return Ok(());
     };
-    let request = once((resource.clone(), changes.to_vec())).cold_collect();
+    let request = once((resource.clone(), changes.to_vec())).collect();
     if admin.incremental_alter_configs(&request, Effect::ValidateOnly).await?.values().any(Result::is_err) {
         return Ok(());
     }

@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{Admin, ElectionType, Outcomes};
 use terminal::failure::Failure;
 use terminal::output::words;
-use types::{ColdCollect, ColdSort, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::look::Look;
 use super::throttle::{self, Rate};
@@ -46,7 +46,7 @@ pub(crate) async fn begin(admin: &Admin, look: &Look, work: &Work, rate: Rate) -
     let mut refusals = Vec::new();
     choose_disks(admin, look, &work.moves).await?;
     for some in work.moves.chunks(PARTITIONS_MAX) {
-        let replicas = some.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
+        let replicas = some.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).collect();
         refusals.extend(refused(admin.alter_reassignments(&replicas).await?));
     }
     let mut shifts: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
@@ -91,7 +91,7 @@ async fn elect(admin: &Admin, partitions: &[TopicPartition]) -> Result<(), Clien
 /// Tells brokers with several directories where to create their new replicas.
 async fn choose_disks(admin: &Admin, look: &Look, moves: &[Move]) -> Result<(), ClientError> {
     let mut largest_first: Vec<&Move> = moves.iter().collect();
-    largest_first.cold_sort_by_key(|it| std::cmp::Reverse(it.bytes));
+    largest_first.sort_by_key(|it| std::cmp::Reverse(it.bytes));
     for (node, report) in &look.reports {
         let mut disks = Disks::new(&report.directories);
         if disks.has_choice() && !moves.is_empty() {
@@ -99,7 +99,7 @@ async fn choose_disks(admin: &Admin, look: &Look, moves: &[Move]) -> Result<(), 
             let paths =
                 arriving.filter_map(|it| Some((it.partition.clone(), disks.choose(it.bytes)?.to_owned())));
             // Each is answered with REPLICA_NOT_AVAILABLE, and remembered.
-            admin.alter_replica_log_dirs(*node, &paths.cold_collect()).await?;
+            admin.alter_replica_log_dirs(*node, &paths.collect()).await?;
         }
     }
     Ok(())
@@ -122,7 +122,7 @@ pub(crate) async fn finish(admin: &Admin, work: &Work, progress: Progress) -> Re
     let look = wait(admin, work, progress).await?;
     let load = look.load(admin).await?;
     let now: BTreeMap<&TopicPartition, &Vec<NodeId>> =
-        load.partitions.iter().map(|it| (&it.name, &it.replicas)).cold_collect();
+        load.partitions.iter().map(|it| (&it.name, &it.replicas)).collect();
     let moved: Vec<TopicPartition> = work.moves.iter().map(|it| it.partition.clone()).collect();
     elect(admin, &moved).await?;
     throttle::clear(admin, &look).await?;
@@ -130,7 +130,7 @@ pub(crate) async fn finish(admin: &Admin, work: &Work, progress: Progress) -> Re
     let lacks_replicas =
         |it: &&Move| now.get(&it.partition).is_some_and(|now| it.to.iter().any(|id| !now.contains(id)));
     let places: BTreeMap<_, _> =
-        look.logs().map(|(node, directory, log)| ((node, &log.partition), &directory.path)).cold_collect();
+        look.logs().map(|(node, directory, log)| ((node, &log.partition), &directory.path)).collect();
     let stayed = work
         .shifts
         .iter()

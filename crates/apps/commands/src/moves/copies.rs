@@ -6,7 +6,7 @@ use balance::{DIRECTORY_RATE, THROTTLED_RATES};
 use client::ClientError;
 use client::admin::Admin;
 use terminal::output::{Column, Report, Value, View, column, words};
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use super::look::Look;
 use super::throttle;
@@ -83,7 +83,7 @@ pub(crate) async fn time_left_ms(
     for (is_between_directories, key) in [(false, THROTTLED_RATES[1]), (true, DIRECTORY_RATE)] {
         let of_kind = || copies.iter().filter(|it| it.is_between_directories == is_between_directories);
         let brokers: BTreeSet<NodeId> =
-            of_kind().map(|it| it.node).filter(|it| look.reports.contains_key(it)).cold_collect();
+            of_kind().map(|it| it.node).filter(|it| look.reports.contains_key(it)).collect();
         for (node, rate) in throttle::of_brokers(admin, &brokers, key).await? {
             longest =
                 longest.max(rate.time_ms(of_kind().filter(|it| it.node == node).map(Copying::left).sum()));

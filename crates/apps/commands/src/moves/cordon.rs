@@ -7,7 +7,7 @@ use client::admin::{Admin, ConfigChange, ConfigOperation, Effect, NewTopic};
 use config::CORDONED_LOG_DIRS;
 use tokio::time::{Duration, Instant, sleep};
 use types::load::BrokerLoad;
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId};
 
 use super::throttle::{alter, of_broker};
 
@@ -36,7 +36,7 @@ pub(crate) async fn set(admin: &Admin, node: NodeId, paths: &[String]) -> Result
     let operation =
         if paths.is_empty() { ConfigOperation::Delete } else { ConfigOperation::Set(paths.join(",")) };
     let change = ConfigChange { name: CORDONED_LOG_DIRS.to_owned(), operation };
-    alter(admin, &once((of_broker(node), vec![change])).cold_collect()).await?;
+    alter(admin, &once((of_broker(node), vec![change])).collect()).await?;
     // The broker tells it with a heartbeat.
     let until = Instant::now() + admin.client().config().metadata_timeout;
     while Instant::now() < until && is_assignable(admin, node).await? == Some(paths == [ALL]) {

@@ -8,7 +8,7 @@ use client::admin::{Admin, ClusterDescription, FencedBrokers, Reassignment};
 use config::StorageMode;
 use terminal::failure::Failure;
 use types::load::{BrokerLoad, DirectoryLoad, ReplicaLoad};
-use types::{NodeId, SortedMap, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::missing;
 use crate::tiering::Tiering;
@@ -17,7 +17,7 @@ use crate::tiering::Tiering;
 pub(crate) struct Look {
     pub(crate) cluster: ClusterDescription,
     /// Of the brokers that have answered.
-    pub(crate) reports: SortedMap<NodeId, BrokerLoad>,
+    pub(crate) reports: BTreeMap<NodeId, BrokerLoad>,
     pub(crate) reassignments: BTreeMap<TopicPartition, Reassignment>,
 }
 
@@ -26,7 +26,7 @@ impl Look {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         // Before the directories: a replica that is added has its log by then, or counts as empty.
         let reassignments = admin.list_reassignments(None).await?;
-        let mut reports = SortedMap::new();
+        let mut reports = BTreeMap::new();
         for (node, report) in admin.describe_loads_by_broker().await? {
             match report {
                 Ok(report) => _ = reports.insert(node, report),

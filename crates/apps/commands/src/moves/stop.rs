@@ -7,7 +7,7 @@ use balance::Move;
 use client::admin::Admin;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::carry_out::{PARTITIONS_MAX, check_rights, refused};
 use super::look::{Look, without};
@@ -27,7 +27,7 @@ pub(crate) fn under_way(look: &Look) -> Work {
     });
     let current = look.logs().filter(|(.., log)| !log.is_future);
     let current: BTreeMap<_, _> =
-        current.map(|(node, directory, log)| ((node, &log.partition), &directory.path)).cold_collect();
+        current.map(|(node, directory, log)| ((node, &log.partition), &directory.path)).collect();
     let shifts = look.logs().filter(|(.., log)| log.is_future).filter_map(|(node, directory, log)| {
         let from = (*current.get(&(node, &log.partition))?).clone();
         Some(Shift { partition: log.partition.clone(), node, from, to: directory.path.clone(), bytes: 0 })
@@ -98,9 +98,8 @@ pub(crate) async fn cancel(admin: &Admin, work: &Work) -> Result<(), Failure> {
     }
     let mut failures = Vec::new();
     for some in work.moves.chunks(PARTITIONS_MAX) {
-        let mut outcomes = admin
-            .alter_reassignments(&some.iter().map(|it| (it.partition.clone(), None)).cold_collect())
-            .await?;
+        let mut outcomes =
+            admin.alter_reassignments(&some.iter().map(|it| (it.partition.clone(), None)).collect()).await?;
         // It has just arrived.
         outcomes.retain(|_, outcome| {
             outcome.as_ref().is_err_and(|it| it.code() != Some(ErrorCode::NoReassignmentInProgress))
@@ -108,7 +107,7 @@ pub(crate) async fn cancel(admin: &Admin, work: &Work) -> Result<(), Failure> {
         failures.extend(refused(outcomes));
     }
     for Shift { partition, node, from, .. } in &work.shifts {
-        let back: BTreeMap<TopicPartition, String> = once((partition.clone(), from.clone())).cold_collect();
+        let back: BTreeMap<TopicPartition, String> = once((partition.clone(), from.clone())).collect();
         failures.extend(refused(admin.alter_replica_log_dirs(*node, &back).await?));
     }
     Failure::of_all(failures)

@@ -8,7 +8,7 @@ use balance::{
 use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use terminal::output::{Value, words};
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId};
 
 use super::look::Look;
 use crate::config::value;
@@ -75,7 +75,7 @@ pub(crate) async fn set(admin: &Admin, look: &Look, moves: &[Move], rate: Rate) 
 pub(crate) async fn clear(admin: &Admin, look: &Look) -> Result<(), ClientError> {
     let is_still = look.reassignments.is_empty() && !look.logs().any(|(.., log)| log.is_future);
     let mut changes = if is_still { rates(look, Rate(None)) } else { BTreeMap::new() };
-    let moving: BTreeSet<&str> = look.reassignments.keys().map(|it| &*it.topic).cold_collect();
+    let moving: BTreeSet<&str> = look.reassignments.keys().map(|it| &*it.topic).collect();
     let topics = admin.list_topics().await?.into_iter().map(|topic| topic.name);
     let topics: Vec<String> = topics.filter(|name| !moving.contains(name.as_str())).collect();
     for key in THROTTLED_REPLICAS.into_iter().filter(|_| !topics.is_empty()) {
@@ -119,13 +119,13 @@ pub(crate) async fn of_brokers(
         let entry = described.get(&of_broker(node))?.as_ref().ok()?.iter().find(|entry| entry.name == key)?;
         Rate::parse(entry.value.as_deref()?).ok()
     };
-    Ok(brokers.iter().map(|node| (*node, rate(*node).unwrap_or(Rate(None)))).cold_collect())
+    Ok(brokers.iter().map(|node| (*node, rate(*node).unwrap_or(Rate(None)))).collect())
 }
 
 fn rates(look: &Look, rate: Rate) -> BTreeMap<ConfigResource, Vec<ConfigChange>> {
     let operation = rate.0.map_or(ConfigOperation::Delete, |rate| ConfigOperation::Set(rate.to_string()));
     let changes = BROKER_RATES.map(|key| ConfigChange { name: key.to_owned(), operation: operation.clone() });
-    look.reports.keys().map(|node| (of_broker(*node), changes.to_vec())).cold_collect()
+    look.reports.keys().map(|node| (of_broker(*node), changes.to_vec())).collect()
 }
 
 /// Topics that were deleted in the meantime need no change.

@@ -7,7 +7,7 @@ use client::admin::Admin;
 use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use super::copies::{self, Copying};
 use super::look::Look;
@@ -31,9 +31,9 @@ const OUTAGE_MAX: Duration = Duration::from_secs(300);
 /// # Errors
 /// If the moves do not advance ([`Stall`]), or the cluster does not answer.
 pub(super) async fn wait(admin: &Admin, work: &Work, progress: Progress) -> Result<Look, Failure> {
-    let moved: BTreeSet<&TopicPartition> = work.moves.iter().map(|it| &it.partition).cold_collect();
+    let moved: BTreeSet<&TopicPartition> = work.moves.iter().map(|it| &it.partition).collect();
     let shifted: BTreeSet<(NodeId, &TopicPartition)> =
-        work.shifts.iter().map(|it| (it.node, &it.partition)).cold_collect();
+        work.shifts.iter().map(|it| (it.node, &it.partition)).collect();
     let is_own = |it: &Copying| match it.is_between_directories {
         true => shifted.contains(&(it.node, &it.partition)),
         false => moved.contains(&it.partition),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use balance::{Load, Measure, Move, Plan};
 use serde::{Deserialize, Serialize};
 use terminal::output::{Column, Report, Value, View, column, wide, words};
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use super::MoveArguments;
 use super::look::Look;
@@ -122,7 +122,7 @@ impl Work {
         Some(Self {
             moves: moves.collect(),
             shifts: shifts.collect(),
-            cordons: cordons.cold_collect(),
+            cordons: cordons.collect(),
             elections: Vec::new(),
         })
     }

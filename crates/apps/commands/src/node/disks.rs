@@ -7,8 +7,8 @@ use clap::Args;
 use client::admin::{Admin, ConfigResource, ReplicaFilter, ResourceType};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide, words};
+use types::NodeId;
 use types::load::DirectoryLoad;
-use types::{ColdCollect, ColdSort, NodeId};
 
 use crate::caller::Caller;
 use crate::moves::look::Look;
@@ -145,10 +145,10 @@ fn emptying(look: &Look, node: NodeId, paths: &[String], has_cordons: bool) -> R
     let under_way: std::collections::BTreeMap<_, _> = others
         .iter()
         .flat_map(|it| arriving(it).into_iter().map(|partition| (partition, it.path.as_str())))
-        .cold_collect();
+        .collect();
     let mut replicas: Vec<_> =
         emptied.iter().flat_map(|from| from.replicas.iter().map(|it| (&from.path, it))).collect();
-    replicas.cold_sort_by_key(|(_, replica)| std::cmp::Reverse(replica.bytes));
+    replicas.sort_by_key(|(_, replica)| std::cmp::Reverse(replica.bytes));
     let mut disks = Disks::new(others);
     for (from, replica) in replicas {
         let (partition, bytes) = (replica.partition.clone(), replica.bytes);
@@ -160,7 +160,7 @@ fn emptying(look: &Look, node: NodeId, paths: &[String], has_cordons: bool) -> R
         };
         work.shifts.push(Shift { partition, node, from: from.clone(), to: to.to_owned(), bytes });
     }
-    work.shifts.cold_sort_by(|a, b| a.partition.cmp(&b.partition));
+    work.shifts.sort_by(|a, b| a.partition.cmp(&b.partition));
     Ok(work)
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
@@ -33,12 +33,12 @@ pub struct DeleteRecordsArguments {
 }
 
 pub(crate) fn delete_records(arguments: &DeleteRecordsArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let before: BTreeMap<TopicPartition, Option<i64>> = arguments.before.iter().cloned().cold_collect();
+    let before: BTreeMap<TopicPartition, Option<i64>> = arguments.before.iter().cloned().collect();
     let outcome = arguments.change.done("deleted");
     let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = known::split(admin, before.keys()).await?;
         let cut = |partition: &TopicPartition| before.get(partition).copied().flatten().map(Offset);
-        let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).cold_collect();
+        let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).collect();
         let deleted = loss::delete_records(admin, caller, &cuts, &arguments.change, arguments.yes).await;
         let deleted = missing::done(admin, deleted?, &mut failures).await;
         let items = deleted.iter().map(|(partition, begins)| item(partition, *begins, &outcome)).collect();

@@ -5,7 +5,7 @@ use client::ClientError;
 use client::admin::{Admin, ElectionType, Outcomes, PartitionDescription};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::{forecast, known};
 use crate::arguments::ChangeArguments;
@@ -61,7 +61,7 @@ pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(
         let (fine, others): (Vec<_>, Vec<_>) = elected.into_iter().partition(|(_, outcome)| {
             matches!(outcome, Err(ClientError::Topic { code: ErrorCode::ElectionNotNeeded, .. }))
         });
-        let elected = missing::done(admin, others.into_iter().cold_collect(), &mut failures).await;
+        let elected = missing::done(admin, others.into_iter().collect(), &mut failures).await;
         if is_dry && arguments.every {
             // The preview succeeds, so that the other elections can be confirmed.
             failures.drain(..).for_each(|failure| caller.warn(format!("an election would fail: {failure}")));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use client::admin::Admin;
 use terminal::failure::Failure;
-use types::{ColdCollect, TopicPartition};
+use types::TopicPartition;
 
 use crate::missing;
 
@@ -13,8 +13,8 @@ pub(super) async fn split<'a>(
     admin: &Admin,
     named: impl IntoIterator<Item = &'a TopicPartition>,
 ) -> Result<(Vec<TopicPartition>, Vec<Failure>), Failure> {
-    let named: BTreeSet<&TopicPartition> = named.into_iter().cold_collect();
-    let topics: BTreeSet<String> = named.iter().map(|partition| partition.topic.to_string()).cold_collect();
+    let named: BTreeSet<&TopicPartition> = named.into_iter().collect();
+    let topics: BTreeSet<String> = named.iter().map(|partition| partition.topic.to_string()).collect();
     let topics: Vec<String> = topics.into_iter().collect();
     let described = admin.describe_topics(&topics).await?;
     let (described, mut failures) = missing::settle(admin, described).await;

@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{Admin, FencedBrokers, Outcomes};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
@@ -42,7 +42,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
             let nodes = nodes.as_ref().map(|nodes| nodes.iter().copied().map(NodeId).collect());
             (partition.clone(), nodes)
         })
-        .cold_collect();
+        .collect();
     let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = known::split(admin, moves.keys()).await?;
         if known.is_empty() {
@@ -50,7 +50,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
         }
         let known_moves = moves.iter().filter(|(partition, _)| known.contains(partition));
         let mut known_moves: Moves =
-            known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).cold_collect();
+            known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).collect();
         for (partition, refusal) in tiering::refused_moves(admin, &known_moves).await? {
             known_moves.remove(&partition);
             failures.extend(refusal.err().map(Failure::from));
@@ -60,7 +60,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
             false => admin.alter_reassignments(&known_moves).await,
             true => {
                 rights::on_cluster(admin, rights::ALTER).await?;
-                movable(admin, &known_moves).await.map(|it| it.into_iter().chain(refusals).cold_collect())
+                movable(admin, &known_moves).await.map(|it| it.into_iter().chain(refusals).collect())
             }
         };
         let done = missing::done(admin, altered?, &mut failures).await;
@@ -89,7 +89,7 @@ async fn check_cancellations(
 /// AlterPartitionReassignments has no validation mode. For `--dry-run`, the brokers have to exist, or the move that is cancelled.
 async fn movable(admin: &Admin, moves: &Moves) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
     let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
-    let brokers: BTreeSet<NodeId> = cluster.nodes.iter().map(|node| node.id).cold_collect();
+    let brokers: BTreeSet<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
     let partitions: Vec<TopicPartition> = moves.keys().cloned().collect();
     let under_way = admin.list_reassignments(Some(&partitions)).await?;
     let verdict = |partition: &TopicPartition, nodes: Option<&Vec<NodeId>>| {
@@ -108,7 +108,7 @@ async fn movable(admin: &Admin, moves: &Moves) -> Result<Outcomes<TopicPartition
     };
     let verdicts =
         moves.iter().map(|(partition, nodes)| (partition.clone(), verdict(partition, nodes.as_ref())));
-    Ok(verdicts.cold_collect())
+    Ok(verdicts.collect())
 }
 
 fn item(arguments: &ReassignArguments, moves: &Moves, partition: &TopicPartition) -> Value {

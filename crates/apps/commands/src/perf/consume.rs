@@ -11,7 +11,7 @@ use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use terminal::output::words;
 use tokio::time::timeout;
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::figures::{Figures, Stopwatch};
 use super::partitions;
@@ -62,7 +62,7 @@ async fn read(
     let mut open: BTreeMap<TopicPartition, Offset> = ends
         .into_iter()
         .filter(|(partition, end)| beginnings.get(partition).is_some_and(|first| first < end))
-        .cold_collect();
+        .collect();
     let wanted = arguments.count.unwrap_or(u64::MAX);
     let is_bounded = arguments.count.is_none();
     consumer.assign_at(beginnings)?;

@@ -8,7 +8,6 @@ use client::admin::{Admin, QuotaEntity, QuotaFilter, QuotaMatch};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-use types::ColdCollect;
 
 use crate::acl::principal;
 use crate::arguments::ChangeArguments;
@@ -56,7 +55,7 @@ impl EntityArguments {
             ("ip", &self.ip, self.ip_defaults),
         ];
         let given = parts.into_iter().filter(|(_, name, is_default)| name.is_some() || *is_default);
-        given.map(|(kind, name, _)| (kind.to_owned(), name.clone())).cold_collect()
+        given.map(|(kind, name, _)| (kind.to_owned(), name.clone())).collect()
     }
 }
 
@@ -70,7 +69,7 @@ fn meant(typed: &QuotaEntity) -> QuotaEntity {
         "" => typed.to_owned(),
         name => name.to_owned(),
     };
-    typed.iter().map(|(kind, typed)| (kind.clone(), typed.as_deref().map(|it| name(kind, it)))).cold_collect()
+    typed.iter().map(|(kind, typed)| (kind.clone(), typed.as_deref().map(|it| name(kind, it)))).collect()
 }
 
 /// The entity as typed if it has quotas, so that these can be seen and removed; otherwise the one that is meant.
@@ -96,7 +95,7 @@ pub(super) fn entity_name(entity: &QuotaEntity) -> String {
 /// The filter that matches this entity.
 pub(super) fn matches(entity: &QuotaEntity) -> BTreeMap<String, QuotaMatch> {
     let wanted = |name: &Option<String>| name.clone().map_or(QuotaMatch::Default, QuotaMatch::Exact);
-    entity.iter().map(|(kind, name)| (kind.clone(), wanted(name))).cold_collect()
+    entity.iter().map(|(kind, name)| (kind.clone(), wanted(name))).collect()
 }
 
 /// Refuses to remove missing quotas: clusters accept this, and after a typing error the quota would seem to be removed.
@@ -150,10 +149,9 @@ pub(super) fn alter(
         };
         let items = values.keys().map(item).collect();
         refuse_absent(admin, &entity, &values).await?;
-        let changes = once((entity, values)).cold_collect();
+        let changes = once((entity, values)).collect();
         let altered = admin.alter_quotas(&changes, arguments.effect()).await?;
-        let outcomes =
-            altered.into_iter().map(|(entity, outcome)| (entity_name(&entity), outcome)).cold_collect();
+        let outcomes = altered.into_iter().map(|(entity, outcome)| (entity_name(&entity), outcome)).collect();
         Failure::of_all(missing::settle(admin, outcomes).await.1)?;
         Ok(items)
     })?;

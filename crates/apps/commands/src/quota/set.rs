@@ -3,7 +3,6 @@
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::suggest::nearest;
-use types::ColdCollect;
 
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
@@ -29,7 +28,7 @@ pub struct SetArguments {
 }
 
 pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let values = arguments.quotas.iter().map(|(key, value)| (key.clone(), Some(*value))).cold_collect();
+    let values = arguments.quotas.iter().map(|(key, value)| (key.clone(), Some(*value))).collect();
     alter(caller, &arguments.entity, values, &arguments.change, arguments.change.done("set").into())
 }
 

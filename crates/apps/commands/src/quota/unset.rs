@@ -2,7 +2,6 @@
 
 use clap::Args;
 use terminal::failure::Failure;
-use types::ColdCollect;
 
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
@@ -25,7 +24,7 @@ pub struct UnsetArguments {
 }
 
 pub(crate) fn unset(arguments: &UnsetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let values = arguments.quotas.iter().map(|key| (key.clone(), None)).cold_collect();
+    let values = arguments.quotas.iter().map(|key| (key.clone(), None)).collect();
     alter(
         caller,
         &arguments.entity,

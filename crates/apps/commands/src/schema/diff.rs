@@ -8,7 +8,6 @@ use schemas::json_schema::Policy;
 use schemas::{Direction, Schema, Strictness};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::ColdSort;
 
 use super::imports::{self, FileArguments};
 use super::session::{Session, if_allowed, parse_subject};
@@ -99,6 +98,6 @@ fn lines(parsed: &Parsed) -> Vec<String> {
         [vec![format!("// {:?}", import.name)], layout::lines(stored.as_deref().unwrap_or(import.text))]
             .concat()
     }));
-    imports.cold_sort();
+    imports.sort();
     [layout::lines(&parsed.schema.canonical()), imports.concat()].concat()
 }

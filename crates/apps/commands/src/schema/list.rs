@@ -5,7 +5,6 @@ use record_formats::registry::failure;
 use registry_client::{Deleted, RegistryClient, Setting, Version};
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
-use types::ColdSort;
 
 use super::session::{Session, if_allowed, if_found};
 use crate::arguments::AskArguments;
@@ -50,7 +49,7 @@ pub(super) async fn list(arguments: &ListArguments, session: Session<'_>) -> Res
     let mut subjects = session.client.subjects(deleted).await.map_err(failure)?;
     subjects
         .retain(|name| arguments.pattern.as_ref().is_none_or(|pattern| patterns::is_meant(pattern, name)));
-    subjects.cold_sort();
+    subjects.sort();
     let rows_max = if arguments.versions { usize::MAX } else { 1 };
     let (items, failures) = match arguments.ask.output.output {
         Format::Name => {

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use config::{HostPort, Properties};
-use types::ColdCollect;
 
 use super::settings::{CLIENT_PORT, LISTENER, is_loopback};
 
@@ -32,7 +31,7 @@ pub(super) struct Cluster {
 impl Cluster {
     /// A new cluster whose first nodes are controllers.
     pub(super) fn new(id: String, controllers: &[String]) -> Self {
-        let nodes: BTreeMap<u32, String> = (1..).zip(controllers.iter().cloned()).cold_collect();
+        let nodes: BTreeMap<u32, String> = (1..).zip(controllers.iter().cloned()).collect();
         let voters = nodes.iter().map(|(id, host)| format!("{id}@{}", address(host, CONTROLLER_PORT)));
         Self { id, voters: voters.collect::<Vec<_>>().join(","), nodes }
     }

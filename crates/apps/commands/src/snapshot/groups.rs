@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::ClientError;
 use client::admin::{Admin, GroupListing, GroupsFilter};
-use types::{ColdCollect, TopicPartition};
+use types::TopicPartition;
 
 use super::{GroupSnapshot, Snapshot};
 use crate::any_group::GroupType;
@@ -37,7 +37,7 @@ impl Snapshot {
         end_of: &dyn Fn(&TopicPartition) -> Option<i64>,
     ) {
         let mut states: BTreeMap<_, _> =
-            asked.into_iter().map(|listed| (listed.group, listed.state)).cold_collect();
+            asked.into_iter().map(|listed| (listed.group, listed.state)).collect();
         for (group, lags) in admin.list_offsets_of_share_groups(&Vec::from_iter(states.keys().cloned())).await
         {
             self.lacks_groups |= lags
@@ -50,7 +50,7 @@ impl Snapshot {
             let snapshot = GroupSnapshot {
                 state: states.remove(&group).unwrap_or_default(),
                 group_type: GroupType::Share.name().to_owned(),
-                committed: committed.cold_collect(),
+                committed: committed.collect(),
             };
             self.groups.insert(group, snapshot);
         }
@@ -65,8 +65,7 @@ impl Snapshot {
             self.lacks_groups |=
                 committed.as_ref().is_none_or(|it| it.as_ref().is_err_and(ClientError::is_retriable));
             let committed = committed.and_then(Result::ok).unwrap_or_default();
-            let committed =
-                committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).cold_collect();
+            let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect();
             self.groups.insert(
                 listed.group,
                 GroupSnapshot { state: listed.state, group_type: listed.group_type, committed },

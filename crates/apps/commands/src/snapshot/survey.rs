@@ -8,7 +8,7 @@ use client::admin::{
 };
 use client::consumer::IsolationLevel;
 use tokio::time::Instant;
-use types::{ColdCollect, NodeId, TopicName, TopicPartition};
+use types::{NodeId, TopicName, TopicPartition};
 
 use super::{NodeSnapshot, PartitionSnapshot, Scope, Snapshot};
 use crate::reached::{self, Reached};
@@ -53,9 +53,9 @@ impl Survey {
         reached.extend(silent.clone());
         let of_node =
             |node: &NodeDescription| NodeSnapshot { state: reached::state(node, &reached), bytes: None };
-        let nodes = cluster.nodes.iter().map(|node| (node.id.0, of_node(node))).cold_collect();
+        let nodes = cluster.nodes.iter().map(|node| (node.id.0, of_node(node))).collect();
         reached.retain(|_, reached| matches!(reached, Reached::Silent(_)));
-        let silent: BTreeSet<NodeId> = reached.keys().copied().cold_collect();
+        let silent: BTreeSet<NodeId> = reached.keys().copied().collect();
         let admin = admin.excluding_brokers(silent.iter().copied());
         let mut snapshot = Snapshot {
             taken_at: Instant::now(),
@@ -130,11 +130,11 @@ impl Survey {
             .flat_map(|group| group.committed.range::<TopicPartition, _>(first..=last));
         let behind =
             committed.filter(|(name, offset)| page.get(*name).and_then(|it| it.end) > Some(**offset));
-        let behind: BTreeSet<_> = behind.map(|(name, _)| name).cold_collect();
+        let behind: BTreeSet<_> = behind.map(|(name, _)| name).collect();
         let is_shared =
             |partition: &PartitionSnapshot| !self.share_groups.is_empty() && partition.end > Some(0);
         let wanted = page.iter().filter(|(name, partition)| behind.contains(name) || is_shared(partition));
-        wanted.map(|(name, partition)| (name.clone(), partition.clone())).cold_collect()
+        wanted.map(|(name, partition)| (name.clone(), partition.clone())).collect()
     }
 
     /// Requests offsets of these partitions from their leaders. The result omits the partitions for which there is no answer.
@@ -153,7 +153,7 @@ impl Survey {
         if offsets.len() < asked && self.retries {
             // A leader may just have changed, or may still be opening the log of a new partition.
             let mut missing: BTreeMap<_, _> =
-                leaders.into_values().flatten().map(|name| (name, spec)).cold_collect();
+                leaders.into_values().flatten().map(|name| (name, spec)).collect();
             for (name, _) in &offsets {
                 missing.remove(name);
             }

@@ -4,7 +4,6 @@ use clap::Args;
 use client::admin::DelegationToken;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-use types::ColdSort;
 
 use crate::acl::principal;
 use crate::arguments::AskArguments;
@@ -42,7 +41,7 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
         caller.ask(&arguments.ask, async |admin| Ok(admin.describe_delegation_tokens(owners).await?))?;
     // Brokers add the tokens that the user has requested or may renew.
     tokens.retain(|token| owner.is_none_or(|owner| *owner == token.owner));
-    tokens.cold_sort_by(|first, second| (&first.owner, &first.id).cmp(&(&second.owner, &second.id)));
+    tokens.sort_by(|first, second| (&first.owner, &first.id).cmp(&(&second.owner, &second.id)));
     let items = tokens.iter().map(|token| item(token, arguments.show_hmac)).collect();
     let columns = if arguments.show_hmac { COLUMNS } else { &COLUMNS[..COLUMNS.len() - 1] };
     caller.show(&arguments.ask, Report::many(items, View::Table(columns)))

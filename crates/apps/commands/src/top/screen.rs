@@ -3,7 +3,6 @@
 use std::cmp::Ordering;
 
 use terminal::output::words;
-use types::ColdSort;
 
 use super::controls::{Controls, Tab};
 use super::table::{Cell, Table};
@@ -56,7 +55,7 @@ fn arranged(table: &Table, controls: &Controls) -> Table {
         0 if controls.is_descending => rows.reverse(),
         0 => {}
         // A stable sort keeps equal rows in that order.
-        by => rows.cold_sort_by(|left, right| {
+        by => rows.sort_by(|left, right| {
             let order = left[by].partial_cmp(&right[by]).unwrap_or(Ordering::Equal);
             if controls.is_descending { order.reverse() } else { order }
         }),

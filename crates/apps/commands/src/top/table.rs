@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use terminal::output::{Value, words};
+use types::Offset;
 use types::measures::lag;
-use types::{ColdSort, Offset};
 
 use super::controls::Tab;
 use crate::snapshot::{NodeSnapshot, PartitionSnapshot, Snapshot};
@@ -241,7 +241,7 @@ fn topics(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
         ]
     };
     let mut topics = Vec::from_iter(by_topic);
-    topics.cold_sort_by_key(|(topic, _)| is_of_services(topic));
+    topics.sort_by_key(|(topic, _)| is_of_services(topic));
     topics.into_iter().map(row).collect()
 }
 
@@ -261,7 +261,7 @@ fn partitions(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
         ]
     };
     let mut partitions = Vec::from_iter(&after.partitions);
-    partitions.cold_sort_by_key(|(name, _)| is_of_services(&name.topic));
+    partitions.sort_by_key(|(name, _)| is_of_services(&name.topic));
     partitions.into_iter().map(row).collect()
 }
 

@@ -7,7 +7,6 @@ use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect
 use config::KeyFamily;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::ColdCollect;
 
 use super::replication_factor;
 use crate::arguments::ChangeArguments;
@@ -90,7 +89,7 @@ async fn carry_out(
 ) -> Result<Vec<Failure>, Failure> {
     let mut failures = Vec::new();
     if let Some(count) = arguments.partitions {
-        let counts = arguments.topics.iter().map(|name| (name.clone(), count)).cold_collect();
+        let counts = arguments.topics.iter().map(|name| (name.clone(), count)).collect();
         let grown = admin.create_partitions(&counts, effect).await?;
         missing::done(admin, grown, &mut failures).await;
     }
@@ -100,7 +99,7 @@ async fn carry_out(
             .topics
             .iter()
             .map(|name| (ConfigResource::new(ResourceType::Topic, name), changes.clone()))
-            .cold_collect();
+            .collect();
         let altered = admin.incremental_alter_configs(&resources, effect).await?;
         missing::done(admin, altered, &mut failures).await;
     }

@@ -6,7 +6,7 @@ use client::admin::{CreatedTopic, NewTopic};
 use config::KeyFamily;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -53,7 +53,7 @@ pub(crate) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result
             arguments.if_not_exists
                 && matches!(outcome, Err(ClientError::Topic { code: ErrorCode::TopicAlreadyExists, .. }))
         });
-        let (created, failures) = missing::settle(admin, others.into_iter().cold_collect()).await;
+        let (created, failures) = missing::settle(admin, others.into_iter().collect()).await;
         if !created.is_empty() {
             warn_of_short_retention(arguments, caller);
         }

@@ -3,7 +3,7 @@
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::{ColdCollect, ErrorCode, REMOTE_LOG_METADATA_TOPIC};
+use types::{ErrorCode, REMOTE_LOG_METADATA_TOPIC};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -63,7 +63,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
                 backup::save_tails(admin, caller, &found).await;
                 admin.delete_topics(&topics).await?
             }
-            true => expected.into_iter().map(|(name, topic)| (name, topic.map(drop))).cold_collect(),
+            true => expected.into_iter().map(|(name, topic)| (name, topic.map(drop))).collect(),
         };
         Ok(missing::settle(admin, outcomes).await)
     })?;

@@ -7,7 +7,7 @@ use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::extent::{self, Extent};
 use crate::arguments::ChangeArguments;
@@ -50,12 +50,10 @@ pub(crate) fn empty(arguments: &EmptyArguments, caller: &Caller<'_>) -> Result<(
             };
             let extents = extent::of_partitions(admin, partitions()).await?;
             // `None` is the end, wherever it is by then.
-            let mut kept_from: BTreeMap<_, _> =
-                partitions().map(|partition| (partition, None)).cold_collect();
+            let mut kept_from: BTreeMap<_, _> = partitions().map(|partition| (partition, None)).collect();
             if let Some(ms) = arguments.before {
-                let queries = partitions()
-                    .map(|partition| (partition, OffsetSpec::Timestamp(ms.max(0))))
-                    .cold_collect();
+                let queries =
+                    partitions().map(|partition| (partition, OffsetSpec::Timestamp(ms.max(0)))).collect();
                 for (partition, listed) in
                     admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?
                 {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use client::ClientError;
 use client::admin::{Admin, ListedOffset, OffsetSpec, Outcomes};
 use client::consumer::IsolationLevel;
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 /// The first and last offset of each partition that is available.
 #[derive(Clone, Copy, Debug)]
@@ -26,8 +26,7 @@ pub(crate) async fn of_partitions(
     admin: &Admin,
     partitions: impl Iterator<Item = TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Extent>, ClientError> {
-    let mut queries: BTreeMap<_, _> =
-        partitions.map(|partition| (partition, OffsetSpec::Earliest)).cold_collect();
+    let mut queries: BTreeMap<_, _> = partitions.map(|partition| (partition, OffsetSpec::Earliest)).collect();
     let begins = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     queries.values_mut().for_each(|spec| *spec = OffsetSpec::Latest);
     let ends = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
@@ -36,7 +35,7 @@ pub(crate) async fn of_partitions(
         let end = ends.get(&partition)?.as_ref().ok()?.offset?;
         Some((partition, Extent { begin, end }))
     });
-    Ok(extents.cold_collect())
+    Ok(extents.collect())
 }
 
 /// The log start offsets of the partitions whose `ends` are known. No other is requested, because it would only delay the command.
@@ -46,6 +45,6 @@ pub(crate) async fn starts(
 ) -> Result<BTreeMap<TopicPartition, Offset>, ClientError> {
     let queries =
         ends.iter().filter(|(_, end)| end.is_ok()).map(|(it, _)| (it.clone(), OffsetSpec::Earliest));
-    let starts = admin.list_offsets(&queries.cold_collect(), IsolationLevel::ReadUncommitted).await?;
-    Ok(starts.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset?))).cold_collect())
+    let starts = admin.list_offsets(&queries.collect(), IsolationLevel::ReadUncommitted).await?;
+    Ok(starts.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset?))).collect())
 }

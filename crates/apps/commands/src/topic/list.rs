@@ -3,7 +3,6 @@
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::ColdSort;
 
 use super::is_of_services;
 use crate::arguments::AskArguments;
@@ -33,7 +32,7 @@ pub struct ListArguments {
 
 pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let mut topics = caller.ask(&arguments.ask, async |admin| Ok(admin.list_topics().await?))?;
-    topics.cold_sort_by_key(|topic| is_of_services(&topic.name));
+    topics.sort_by_key(|topic| is_of_services(&topic.name));
     let text = arguments.text.as_deref().unwrap_or_default();
     let items = topics
         .into_iter()

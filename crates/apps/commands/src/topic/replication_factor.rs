@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, Effect, FencedBrokers, NodeDescription, PartitionDescription};
 use terminal::failure::{Failure, FailureClass};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use crate::tiering::Tiering;
 use crate::{missing, rights};
@@ -59,7 +59,7 @@ struct Placement {
 
 impl Placement {
     fn new(brokers: &[NodeDescription]) -> Self {
-        let racks = brokers.iter().map(|broker| (broker.id, broker.rack.clone())).cold_collect();
+        let racks = brokers.iter().map(|broker| (broker.id, broker.rack.clone())).collect();
         Self { racks, replicas: BTreeMap::new() }
     }
 
@@ -80,7 +80,7 @@ impl Placement {
         }
         while replicas.len() < factor {
             let used: BTreeSet<&String> =
-                replicas.iter().filter_map(|node| self.racks.get(node)?.as_ref()).cold_collect();
+                replicas.iter().filter_map(|node| self.racks.get(node)?.as_ref()).collect();
             let others = self.racks.iter().filter(|(node, _)| !replicas.contains(node));
             let next = others.min_by_key(|(node, rack)| {
                 let is_used = rack.as_ref().is_some_and(|rack| used.contains(rack));

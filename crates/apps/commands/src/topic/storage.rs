@@ -10,7 +10,7 @@ use config::StorageMode;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 use waits::Explanation;
 
 use super::storage_plan::Storage;
@@ -111,7 +111,7 @@ async fn begin(
         let message = format!("topic {topic}: an internal topic is always local");
         return Err(Failure::new(FailureClass::Refused, ErrorCode::InvalidConfig.name(), message));
     }
-    let request = once((ConfigResource::new(ResourceType::Topic, topic), changes)).cold_collect();
+    let request = once((ConfigResource::new(ResourceType::Topic, topic), changes)).collect();
     let altered = admin.incremental_alter_configs(&request, arguments.change.effect()).await?;
     let Some(error) = altered.into_values().find_map(Result::err) else {
         if target == StorageMode::Local {

@@ -3,7 +3,6 @@
 use client::admin::{ConfigChange, ConfigEntry, ConfigOperation, ConfigSource};
 use config::{StorageMode, TopicOverrides};
 use metadata::{STORAGE_FEATURES, TIERING_FEATURE};
-use types::ColdCollect;
 
 const TIERED: &str = StorageMode::TIERED_KEY;
 const DISKLESS: &str = StorageMode::DISKLESS_KEY;
@@ -22,8 +21,7 @@ pub(crate) struct Storage {
 impl Storage {
     pub(crate) fn of(settings: &[ConfigEntry]) -> Self {
         let own = settings.iter().filter(|it| it.source == ConfigSource::DynamicTopic);
-        let own: TopicOverrides =
-            own.filter_map(|it| Some((it.name.clone(), it.value.clone()?))).cold_collect();
+        let own: TopicOverrides = own.filter_map(|it| Some((it.name.clone(), it.value.clone()?))).collect();
         // The default of the brokers does not compact a tiered topic.
         let applies = own.contains_key(POLICY) || StorageMode::of(&own) == StorageMode::Local;
         let policy = settings.iter().find(|it| it.name == POLICY).and_then(|it| it.value.clone());

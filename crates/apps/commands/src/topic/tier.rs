@@ -10,7 +10,7 @@ use client::consumer::IsolationLevel;
 use config::StorageMode;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 use waits::{Explanation, FactValue};
 
 use super::storage_plan::Storage;
@@ -136,7 +136,7 @@ async fn ask(admin: &Admin, topic: &TopicDescription, caller: &Caller<'_>) -> Re
     let partitions = || topic.partitions.iter().map(|it| TopicPartition::new(topic.name.as_str(), it.index));
     let mut listed = Vec::new();
     for spec in OFFSETS {
-        let queries: BTreeMap<_, _> = partitions().map(|partition| (partition, spec)).cold_collect();
+        let queries: BTreeMap<_, _> = partitions().map(|partition| (partition, spec)).collect();
         listed.push(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?);
     }
     let (mut all, mut silent) = (Vec::new(), Vec::new());

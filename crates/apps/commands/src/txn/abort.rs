@@ -7,7 +7,7 @@ use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -41,7 +41,7 @@ pub(crate) fn abort(arguments: &AbortArguments, caller: &Caller<'_>) -> Result<(
                 let message = format!("{partition} has no open transaction that begins at {start_offset}");
                 Failure::not_found("no-transaction", message)
             })?;
-        let end = once((partition.clone(), OffsetSpec::Latest)).cold_collect();
+        let end = once((partition.clone(), OffsetSpec::Latest)).collect();
         let ends = admin.list_offsets(&end, IsolationLevel::ReadUncommitted).await.unwrap_or_default();
         let amount = match ends.into_values().flatten().find_map(|it| it.offset) {
             Some(Offset(end)) => format!("at most {}", words::counted(end.abs_diff(*start_offset), "record")),

@@ -7,7 +7,6 @@ use client::admin::TransactionsFilter;
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-use types::ColdSort;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
@@ -61,7 +60,7 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
         Ok((answers, by_broker::without_coordinator(admin, by_broker::TRANSACTIONS).await))
     })?;
     let (mut listed, failures) = by_broker::split(answers)?;
-    listed.cold_sort_by(|one, other| one.transactional_id.cmp(&other.transactional_id));
+    listed.sort_by(|one, other| one.transactional_id.cmp(&other.transactional_id));
     // An id whose coordinator has just changed may be listed twice.
     listed.dedup_by(|one, other| one.transactional_id == other.transactional_id);
     let text = arguments.text.as_deref().unwrap_or_default();

@@ -5,7 +5,7 @@ use client::admin::acls::AclFilter;
 use client::admin::{Admin, ScramAlteration, ScramMechanism};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -38,7 +38,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
             };
             (user, mechanisms)
         });
-        let (found, mut failures) = missing::settle(admin, mechanisms.cold_collect()).await;
+        let (found, mut failures) = missing::settle(admin, mechanisms.collect()).await;
         if change.dry_run && !found.is_empty() {
             rights::on_cluster(admin, rights::ALTER).await?;
         }
@@ -49,7 +49,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
             let removal = |mechanism| ScramAlteration { mechanism, password: None };
             (user, mechanisms.into_iter().map(removal).collect())
         });
-        let altered = admin.alter_scram_credentials(&removals.cold_collect()).await?;
+        let altered = admin.alter_scram_credentials(&removals.collect()).await?;
         let deleted = missing::done(admin, altered, &mut failures).await;
         for (user, ()) in &deleted {
             warn_of_acls(admin, user, caller).await;

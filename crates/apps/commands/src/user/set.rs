@@ -9,7 +9,7 @@ use client::{ClientError, Secret};
 use security::Principal;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use super::password;
 use crate::acl::authorizer_settings::AuthorizerSettings;
@@ -105,8 +105,8 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>, if_exists: IfEx
         let written = (arguments.client_config.as_deref())
             .map(|path| write_client_config(path, arguments, text.reveal()))
             .transpose()?;
-        let changes = once((arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect()))
-            .cold_collect();
+        let changes =
+            once((arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect())).collect();
         let mut is_uncertain = false;
         let outcome = caller.ask(&change.ask, async |admin| {
             // After this, a failure to connect or authenticate can be that of a retry, whose first attempt has changed the password.

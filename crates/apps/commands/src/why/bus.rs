@@ -3,7 +3,6 @@
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::words;
-use types::ColdSort;
 use waits::{Explanation, Report as Waits};
 
 use super::report;
@@ -137,7 +136,7 @@ fn of_bus(answer: &mut Waits, bus: &Bus<'_>, report: &Json, rules: &[Json]) {
         add(answer, "bus.lost", &cause, &[], "nothing; a longer retention.ms prevents further losses");
     }
     // On a busy bus most targets lag, which must not hide one that is stuck.
-    answer.waits.cold_sort_by_key(|wait| wait.code == "target.lags");
+    answer.waits.sort_by_key(|wait| wait.code == "target.lags");
 }
 
 fn of_rule(answer: &mut Waits, bus: &Bus<'_>, report: &Json) {

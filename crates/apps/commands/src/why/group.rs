@@ -5,7 +5,6 @@ use client::ClientError;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
-use types::ColdCollect;
 use waits::{Explanation, Report};
 
 use super::report;
@@ -55,7 +54,7 @@ pub(crate) fn group(arguments: &GroupArguments, caller: &Caller<'_>) -> Result<(
 async fn add_lag(admin: &Admin, name: &str, report: &mut Report) -> Result<(), ClientError> {
     let group = Group::find(admin, name).await?;
     let positions = group.positions().await?;
-    let queries = positions.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).cold_collect();
+    let queries = positions.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     let starts = extent::starts(admin, &ends).await?;
     let (mut lags, mut unknown) = (Vec::new(), Vec::new());

@@ -3,7 +3,6 @@
 use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, ColdSort};
 use web::client::Method;
 
 use super::offsets::Offsets;
@@ -43,7 +42,7 @@ impl Worker {
         let answer = self.get("/connectors?expand=status&expand=info").await?;
         let members = answer.as_object().ok_or_else(|| self.unexpected())?;
         let expanded: std::collections::BTreeMap<_, _> =
-            members.iter().map(|(name, it)| (name, it)).cold_collect();
+            members.iter().map(|(name, it)| (name, it)).collect();
         let mut all = Vec::new();
         // Java leaves a connector out of the expanded list while it has no status.
         for name in self.names().await? {
@@ -82,7 +81,7 @@ impl Worker {
             config: config
                 .iter()
                 .filter_map(|(key, it)| Some((key.clone(), it.as_str()?.to_owned())))
-                .cold_collect(),
+                .collect(),
             kind: text(info, "type").to_owned(),
             status: Status::read(&Json::Null, &self.secrets),
         })
@@ -238,6 +237,6 @@ fn path(name: &str, below: &str) -> String {
 
 fn sorted_texts(items: &[Json]) -> Vec<String> {
     let mut texts = Vec::from_iter(items.iter().filter_map(Json::as_str).map(str::to_owned));
-    texts.cold_sort();
+    texts.sort();
     texts
 }

@@ -5,7 +5,6 @@ use clap::ValueEnum;
 use config::Properties;
 use schemas::json::{Comments, Json};
 use terminal::failure::Failure;
-use types::ColdCollect;
 
 use super::Config;
 use super::status::Target;
@@ -67,7 +66,7 @@ fn of_json(text: &str) -> Result<Definition, String> {
 
 fn of_properties(text: &str) -> Result<Definition, String> {
     let properties = Properties::parse(text.as_bytes()).map_err(|error| error.to_string())?;
-    let config = properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).cold_collect();
+    let config = properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
     Ok(Definition { config, target: None })
 }
 

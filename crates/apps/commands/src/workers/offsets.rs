@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use connection::secrets::Secrets;
 use schemas::json::Json;
 use terminal::output::Value;
-use types::{ColdCollect, ColdSort};
 
 use super::{object, shortened};
 
@@ -34,9 +33,7 @@ impl Offsets {
         let differs = |key: &str| canonical(self.offset(key)) != canonical(wanted.offset(key));
         let changed = self.0.iter().filter(|(key, _)| !wanted.0.contains_key(*key)).chain(&wanted.0);
         let changed = changed.filter(|(key, _)| differs(key));
-        Self(
-            changed.map(|(key, it)| (key.clone(), (it.0.clone(), wanted.offset(key).clone()))).cold_collect(),
-        )
+        Self(changed.map(|(key, it)| (key.clone(), (it.0.clone(), wanted.offset(key).clone()))).collect())
     }
 
     /// Whether an offset would be lost if these offsets became `wanted`.
@@ -98,7 +95,7 @@ impl Offsets {
 fn canonical(json: &Json) -> String {
     let Some(members) = json.as_object() else { return json.to_string() };
     let mut members = Vec::from_iter(members.iter().map(|(name, value)| format!("{name:?}:{value}")));
-    members.cold_sort();
+    members.sort();
     members.join(",")
 }
 

@@ -4,8 +4,6 @@ mod key;
 
 use std::collections::BTreeMap;
 
-use types::ColdCollect;
-
 pub use key::Key;
 
 /// Names of files, and the settings of Kafka's clients for their content.
@@ -35,7 +33,7 @@ pub fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, String)>,
     }
     let mut found = Vec::new();
     let renamed: BTreeMap<&str, &str> =
-        Key::all().filter_map(|key| Some((key.name, key.kafka_name?))).cold_collect();
+        Key::all().filter_map(|key| Some((key.name, key.kafka_name?))).collect();
     for (theirs, ours) in &renamed {
         found.extend(value(theirs).map(|value| (*ours, value.to_owned())));
     }

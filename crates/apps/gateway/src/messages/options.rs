@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::consumer::IsolationLevel;
 use record_formats::{datetime, duration};
-use types::{ColdCollect, Offset, PartitionIndex};
+use types::{Offset, PartitionIndex};
 
 use super::cursor::Cursor;
 use crate::call::Call;
@@ -64,7 +64,7 @@ impl Options {
                     })?,
             };
         let indexes = query.all("partition").flat_map(|list| list.split(','));
-        let partitions = indexes.map(|index| index.parse().map(PartitionIndex)).try_cold_collect();
+        let partitions = indexes.map(|index| index.parse().map(PartitionIndex)).collect();
         Ok(Self {
             start,
             partitions: partitions.map_err(|_| expected("partition", "numbers"))?,

@@ -9,7 +9,7 @@ use client::admin::OffsetSpec;
 use client::consumer::{IsolationLevel, PartitionRecords};
 use client::{ClientError, ErrorCode, TopicMetadata};
 use tokio::time::{Instant, timeout_at};
-use types::{ColdCollect, LeaderEpoch};
+use types::LeaderEpoch;
 use web_api::Refusal;
 
 use super::cursor::{Cursor, Position, Positions};
@@ -180,7 +180,7 @@ impl Reader {
             |index| self.cursor.next.get(&index).copied().filter(|_| is_same).unwrap_or(Position::FIRST);
         let next =
             Selection::of(&topic, &self.options)?.0.into_iter().map(|it| (it.partition, known(it.partition)));
-        self.cursor = Cursor { topic_id: topic.id, next: next.cold_collect() };
+        self.cursor = Cursor { topic_id: topic.id, next: next.collect() };
         (self.topic, self.source) = (topic, Source::Undecided);
         if !is_same {
             output.notice("gap", &object! { "reason": "recreated" }, Some(&self.cursor));

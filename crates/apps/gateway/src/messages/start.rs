@@ -3,7 +3,7 @@
 use client::TopicMetadata;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::cursor::{Cursor, PARTITIONS_MAX, Position, Positions};
 use super::options::{Options, Start};
@@ -38,7 +38,7 @@ impl Selection {
         Ok(offsets
             .into_iter()
             .map(|(of, (offset, epoch))| (of.partition, Position::new(offset, epoch)))
-            .cold_collect())
+            .collect())
     }
 
     /// The current ends, and the partitions in which an open transaction holds records back.

@@ -3,8 +3,6 @@
 
 use std::iter::Peekable;
 
-use types::ColdSort;
-
 use super::{Flag, Options, Takes, described, replacement, switch};
 use crate::exception::{Outcome, Stop};
 use crate::print::joined;
@@ -228,7 +226,7 @@ fn abbreviated<'a, T>(
     name: fn(&T) -> &'static str,
 ) -> Vec<&'a T> {
     let mut found: Vec<&T> = all.filter(|each| name(each).starts_with(word)).collect();
-    found.cold_sort_by_key(|each| name(each));
+    found.sort_by_key(|each| name(each));
     if found.first().is_some_and(|first| name(first) == word) {
         found.truncate(1);
     }

@@ -7,7 +7,6 @@ use client::admin::acls::AclOperation::{self, *};
 use client::admin::acls::{
     Acl, AclFilter, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
-use types::ColdCollect;
 
 use crate::connect::{self, COMMAND_CONFIG, CONTROLLER, SERVER};
 use crate::exception::{Outcome, Stop, all, failed};
@@ -203,7 +202,7 @@ fn patterns(options: &Options) -> Outcome<BTreeSet<Pattern<'_>>> {
 }
 
 fn principals<'a>(options: &'a Options, flag: &str) -> Outcome<BTreeSet<&'a str>> {
-    options.all(flag).into_iter().map(java::principal).try_cold_collect()
+    options.all(flag).into_iter().map(java::principal).collect()
 }
 
 /// An entry for each principal, host and operation.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use client::admin::{Admin, FencedBrokers};
 use protocol::api::{APIS, Api};
-use types::ColdCollect;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, failed};
@@ -64,7 +63,7 @@ pub(super) async fn print(admin: &Admin) -> Outcome {
 fn lines(apis: &BTreeMap<i16, (i16, i16)>) -> BTreeMap<i16, String> {
     let of_brokers = APIS.iter().filter(|api| api.on_brokers);
     let mut lines: BTreeMap<_, _> =
-        of_brokers.map(|api| (api.key, format!("{}({}): UNSUPPORTED", api.name, api.key))).cold_collect();
+        of_brokers.map(|api| (api.key, format!("{}({}): UNSUPPORTED", api.name, api.key))).collect();
     for (&key, &(oldest, newest)) in apis {
         let range = if oldest == newest { oldest.to_string() } else { format!("{oldest} to {newest}") };
         let line = match Api::by_key(key) {

@@ -5,7 +5,6 @@ use std::iter::once;
 use client::admin::{
     Admin, ConfigChange, ConfigEntry, ConfigOperation, ConfigResource, Effect, ResourceType,
 };
-use types::ColdCollect;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Outcome, all, failed, illegal};
@@ -92,7 +91,7 @@ async fn entries(admin: &Admin, name: &str) -> Outcome<Vec<ConfigEntry>> {
 }
 
 async fn change(admin: &Admin, name: &str, changes: Vec<ConfigChange>) -> Outcome {
-    let changes = once((ConfigResource::new(ResourceType::ClientMetrics, name), changes)).cold_collect();
+    let changes = once((ConfigResource::new(ResourceType::ClientMetrics, name), changes)).collect();
     all(admin.incremental_alter_configs(&changes, Effect::Apply).await?).map(drop)
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use client::Secret;
 use client::admin::{Admin, DelegationToken, NewDelegationToken};
-use types::{ColdSort, base64};
+use types::base64;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::date_format::DateFormat;
@@ -112,7 +112,7 @@ async fn describe(admin: &Admin, options: &Options) -> Outcome {
     connect::reach(admin, "describeDelegationToken").await?;
     // Kafka's command sends an empty list, too, although no token matches it.
     let mut tokens = admin.describe_delegation_tokens(Some(owners.as_slice())).await?;
-    tokens.cold_sort_by(|first, second| first.id.cmp(&second.id));
+    tokens.sort_by(|first, second| first.id.cmp(&second.id));
     output(format_args!("Total number of tokens : {}", tokens.len()));
     print(&tokens)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, failed};
@@ -51,7 +51,7 @@ fn offsets(text: &str) -> Outcome<BTreeMap<TopicPartition, Option<Offset>>> {
     let offsets = entries.map(|entry| Ok((entry.partition()?, Some(Offset(entry.field("offset")?.long()?)))));
     let offsets: Vec<_> = offsets.collect::<Outcome<_>>()?;
     match joined(java::duplicates(offsets.iter().map(|(partition, _)| partition)), ",") {
-        repeated if repeated.is_empty() => Ok(offsets.into_iter().cold_collect()),
+        repeated if repeated.is_empty() => Ok(offsets.into_iter().collect()),
         repeated => Err(failed(format!("Offset json file contains duplicate topic partitions: {repeated}"))),
     }
 }

@@ -12,7 +12,7 @@ use io::Clock;
 use record_formats::{for_each_record, sending};
 use record_loops::perf::kafka::Random;
 use tokio::time::{Instant, timeout};
-use types::{ColdSort, TopicPartition};
+use types::TopicPartition;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, all, failed};
@@ -201,7 +201,7 @@ async fn measure(producer: &Producer, consumer: &Consumer, topic: &str, numbers:
         "Avg latency: {} ms",
         fixed(latencies.iter().sum::<Duration>().as_secs_f64() * 1000.0 / f64::from(count), 4)
     );
-    latencies.cold_sort();
+    latencies.sort();
     let [p50, p99, p999] =
         [0.5, 0.99, 0.999].map(|share| latencies[(f64::from(count) * share) as usize].as_millis());
     say!("Percentiles: 50th = {p50}, 99th = {p99}, 99.9th = {p999}");

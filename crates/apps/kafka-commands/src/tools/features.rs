@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::admin::{Admin, Effect, FeatureDirection, FeatureUpdate};
 use metadata::MetadataVersion;
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use crate::connect::{self, COMMAND_CONFIG, CONTROLLER, SERVER};
 use crate::exception::{Exception, Outcome, Stop, failed};
@@ -158,7 +158,7 @@ async fn update(admin: &Admin, verb: &str, options: &Options) -> Outcome {
     let updates = levels
         .iter()
         .map(|(feature, level)| ((*feature).to_owned(), FeatureUpdate { level: *level, direction }))
-        .cold_collect();
+        .collect();
     connect::reach(admin, "updateFeatures").await?;
     let outcomes = admin.update_features(&updates, effect).await;
     let mut failures = 0;

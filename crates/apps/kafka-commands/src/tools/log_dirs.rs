@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::admin::{FencedBrokers, LogDirDescription, ReplicaFilter};
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, failed};
@@ -30,18 +30,12 @@ pub(crate) fn run(words: &[String]) -> Outcome {
     options.require(&[SERVER.name, "describe"])?;
     let admin = connect::admin(&options)?;
     let listed = |name| options.text(name).map(|text| text.split(',').filter(|word| !word.is_empty()));
-    let topics: BTreeSet<&str> = listed("topic-list")?.cold_collect();
-    let named: BTreeSet<NodeId> =
-        listed("broker-list")?.map(|id| java::number(id).map(NodeId)).try_cold_collect()?;
+    let topics: BTreeSet<&str> = listed("topic-list")?.collect();
+    let named: BTreeSet<NodeId> = listed("broker-list")?.map(|id| java::number(id).map(NodeId)).collect()?;
     connect::run(async {
         connect::reach(&admin, "listNodes").await?;
-        let known: BTreeSet<NodeId> = admin
-            .describe_cluster(FencedBrokers::Excluded)
-            .await?
-            .nodes
-            .iter()
-            .map(|it| it.id)
-            .cold_collect();
+        let known: BTreeSet<NodeId> =
+            admin.describe_cluster(FencedBrokers::Excluded).await?.nodes.iter().map(|it| it.id).collect();
         if !named.is_subset(&known) {
             return Err(failed(format!(
                 "ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",

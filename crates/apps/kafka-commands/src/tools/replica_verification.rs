@@ -7,7 +7,7 @@ use client::admin::{Admin, OffsetSpec, ReplicaBatches};
 use futures_util::future::join_all;
 use io::Clock;
 use tokio::time::{Instant, sleep_until};
-use types::{ColdCollect, NodeId, Offset, TopicPartition};
+use types::{NodeId, Offset, TopicPartition};
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::date_format::DateFormat;
@@ -104,7 +104,7 @@ async fn chosen(admin: &Admin, options: &Options) -> Outcome<BTreeMap<TopicParti
         let next = Offset(starts.get(&partition).copied().unwrap_or(0));
         (partition, Verified { replicas, next })
     });
-    Ok(verified.cold_collect())
+    Ok(verified.collect())
 }
 
 async fn verify(

@@ -10,7 +10,6 @@ use io::Clock;
 use record_loops::perf;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use types::ColdSort;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::date_format::DateFormat;
@@ -90,7 +89,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
             members.spawn(async move { (number, test.consume(&mut consumer, number).await, consumer) });
         }
         let (mut members, time_ms) = (members.join_all().await, Clock::System.now_ms());
-        members.cold_sort_by_key(|(number, ..)| *number);
+        members.sort_by_key(|(number, ..)| *number);
         let (mut totals, mut closing) = (Vec::new(), JoinSet::new());
         for (number, total, mut consumer) in members {
             totals.push(total.map(|total| (client_id(number), Progress { time_ms, ..total })));

@@ -1,7 +1,7 @@
 //! `kafka-streams-application-reset`.
 
 use client::admin::{Admin, GroupMember, OffsetSpec};
-use types::{ColdCollect, ColdSort, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, all, illegal};
@@ -158,7 +158,7 @@ impl Application<'_> {
             }
             found.extend(known.into_iter().map(str::to_owned));
         }
-        found.cold_sort();
+        found.sort();
         found.dedup();
         if !found.is_empty() {
             self.reset_partitions(offsets::partitions_of(self.admin, found).await?.into_keys()).await?;
@@ -213,7 +213,7 @@ impl Application<'_> {
             }
             "to-offset" => {
                 let offset = self.options.number(target)?.unwrap_or(0);
-                partitions.iter().map(|partition| (partition.clone(), offset)).cold_collect()
+                partitions.iter().map(|partition| (partition.clone(), offset)).collect()
             }
             "shift-by" => {
                 let (shift, committed) = (
@@ -226,7 +226,7 @@ impl Application<'_> {
                         committed.get(partition).map_or(*end, |it| it.offset.0).saturating_add(shift),
                     )
                 };
-                ends.iter().map(shifted).cold_collect()
+                ends.iter().map(shifted).collect()
             }
             _ => of_file(text, partitions)?,
         };

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use kafka_commands::complain;
-use types::ColdSort;
 
 use super::named_file::NamedFile;
 
@@ -53,7 +52,7 @@ impl Findings {
             if matches!(finding, Finding::IndexedOffset | Finding::Gap) {
                 // Sorted by the first number; of several with the same one, the last counts.
                 pairs.reverse();
-                pairs.cold_sort_by_key(|[first, _]| *first);
+                pairs.sort_by_key(|[first, _]| *first);
                 pairs.dedup_by_key(|[first, _]| *first);
             }
             if finding == Finding::IndexedOffset {

@@ -1,5 +1,6 @@
 //! The parts of an image as Kafka's classes print them.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use kafka_commands::print::joined;
@@ -9,12 +10,11 @@ use metadata::{
 };
 use security::acl::Acl;
 use terminal::output::words;
-use types::{ColdSort, SortedMap};
 
 pub(super) fn broker(it: &BrokerRegistration) -> String {
     // Java compares the halves of an id as signed numbers.
     let mut directories = it.directories.clone();
-    directories.cold_sort_by_key(|id| {
+    directories.sort_by_key(|id| {
         id.as_bytes().as_chunks().0.iter().map(|half| i64::from_be_bytes(*half)).collect::<Vec<_>>()
     });
     format!(
@@ -44,7 +44,7 @@ pub(super) fn controller(it: &ControllerRegistration) -> String {
 }
 
 /// The listeners and features of a node.
-fn offers(listeners: &SortedMap<String, Endpoint>, features: &SortedMap<String, VersionRange>) -> String {
+fn offers(listeners: &BTreeMap<String, Endpoint>, features: &BTreeMap<String, VersionRange>) -> String {
     let listeners = listeners.iter().map(|(name, Endpoint { host, port, security_protocol })| {
         format!(
             "Endpoint(listenerName='{name}', securityProtocol={}, host='{host}', port={port})",

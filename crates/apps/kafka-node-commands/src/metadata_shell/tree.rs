@@ -8,7 +8,6 @@ use config::{ClientMetricsKey, GroupKey, TopicKey};
 use kafka_commands::print::joined;
 use kafka_commands::{KAFKA_VERSION, java};
 use metadata::{ClientQuotaEntity, ConfigResourceType, MetadataImage, PartitionImage, TopicImage};
-use types::ColdSort;
 
 use super::leaves;
 
@@ -58,7 +57,7 @@ fn directory<N: Display>(children: impl IntoIterator<Item = (N, Node)>) -> Node 
 }
 
 fn sorted(mut children: Vec<(String, Node)>) -> Node {
-    children.cold_sort_by(|(one, _), (other, _)| one.encode_utf16().cmp(other.encode_utf16()));
+    children.sort_by(|(one, _), (other, _)| one.encode_utf16().cmp(other.encode_utf16()));
     Node::Directory(children.into())
 }
 

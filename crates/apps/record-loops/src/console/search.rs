@@ -10,8 +10,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-use types::{ColdCollect, ColdSort};
-
 use super::{Found, PARTITIONS_MAX, Ranges, length};
 
 /// The target size in bytes of a window (the range of offsets that is read in one step). If a window has fewer bytes, the next window
@@ -78,19 +76,18 @@ impl Search {
             matched: VecDeque::new(),
             window_bytes: 0,
         };
-        let partitions =
-            ranges.into_iter().map(|(partition, range)| (partition, state(range))).cold_collect();
+        let partitions = ranges.into_iter().map(|(partition, range)| (partition, state(range))).collect();
         Self { order, limit, partitions, best: BTreeMap::new(), offsets, read: (0, 0) }
     }
 
     /// The offset ranges (windows) to read next; empty if the page is complete. The partitions with the narrowest windows are read first.
     pub fn windows(&self) -> Ranges {
         let mut open: Vec<_> = self.partitions.iter().filter(|(_, state)| state.is_open()).collect();
-        open.cold_sort_by_key(|(_, state)| state.width);
+        open.sort_by_key(|(_, state)| state.width);
         open.iter()
             .take(PARTITIONS_MAX)
             .map(|(partition, state)| (**partition, state.window(self.order)))
-            .cold_collect()
+            .collect()
     }
 
     /// Processes the next record of a window. `bytes` is the size of the record's key and value. `matched` is a copy of the record if the
@@ -164,7 +161,7 @@ impl Search {
     /// The ranges that are left for further pages.
     pub fn rest(&self) -> Ranges {
         let left = self.partitions.iter().map(|(partition, state)| (*partition, state.left.clone()));
-        left.filter(|(_, range)| !range.is_empty()).cold_collect()
+        left.filter(|(_, range)| !range.is_empty()).collect()
     }
 
     /// The fraction of the offsets that have been searched, from 0 to 1.

@@ -1,6 +1,7 @@
 //! The leader copies the registries that links name, in rounds, and reports each round to the brokers. A round adds and hides versions,
 //! but removes none: the records of a mirror may need them.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,6 @@ use registry_client::{RegistryClient, Settings};
 use schemas::json::Json;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
-use types::SortedSet;
 
 use super::leader_driver::Job;
 use super::links::Links;
@@ -96,7 +96,7 @@ impl CopyingDriver {
             listed.get(name).map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned))
         };
         let subjects =
-            SortedSet::from_iter(versions.iter().filter_map(|(listed, _)| member(listed, "subject")));
+            BTreeSet::from_iter(versions.iter().filter_map(|(listed, _)| member(listed, "subject")));
         let counts = (versions.len(), subjects.len());
         let copies = versions.into_iter().map(|(listed, is_deleted)| {
             let [subject, number, id] =
@@ -106,7 +106,7 @@ impl CopyingDriver {
         });
         self.apply(copies.collect()).await?;
         let contexts = subjects.iter().map(|it| Subject::new(it).context().as_str().to_owned());
-        let scopes = SortedSet::from_iter(contexts.chain(subjects.iter().cloned()).chain([String::new()]));
+        let scopes = BTreeSet::from_iter(contexts.chain(subjects.iter().cloned()).chain([String::new()]));
         let mut copies = Vec::new();
         for scope in scopes.into_iter().filter(|_| has_configs) {
             let config = source.own_config(Some(scope.as_str()).filter(|it| !it.is_empty())).await;

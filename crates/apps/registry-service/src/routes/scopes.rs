@@ -1,9 +1,10 @@
 //! The routes below `/config`, `/mode` and `/contexts`. Their scope is a subject, a context, or the whole registry. No alias is followed.
 
+use std::collections::BTreeSet;
+
 use client::admin::acls::AclOperation::{AlterConfigs, Describe};
 use registry::{ConfigUpdate, Decision, Deleted, Fallback, Mode, Reach, Registry, Subject, ToJson};
 use schemas::json::Json;
-use types::SortedSet;
 
 use super::{Decided, decided, without_content};
 use crate::call::{Answer, Call};
@@ -51,7 +52,7 @@ pub(super) fn contexts(call: &Call, registry: &Registry) -> Answer {
     let mut names = registry.contexts(call.query.text("contextPrefix"));
     if !call.rights.allows(AlterConfigs, &Subject::default()) {
         let subjects = registry.subjects(&Subject::new(":*:"), Deleted::Included).into_iter();
-        let seen: SortedSet<_> = subjects
+        let seen: BTreeSet<_> = subjects
             .filter(|it| it.context_name() != "." && call.rights.sees(it))
             .map(Subject::context_name)
             .collect();

@@ -1,10 +1,11 @@
 //! A seeded history of requests, on the pure machine and on three nodes with three brokers.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use client::follower::Follower;
 use registry::{Fields, Record, Registry};
-use types::{PartitionIndex, SortedSet, TopicPartition};
+use types::{PartitionIndex, TopicPartition};
 
 use super::nodes::follower;
 use super::*;
@@ -44,7 +45,7 @@ async fn three_nodes_give_the_answers_and_write_the_records_of_the_pure_machine(
     let leader = Node::start(cluster.bootstrap());
     leader.until("GET /milena/status", r#"…"leader":…"#).await;
     let nodes = [leader, follower(cluster.bootstrap()), follower(cluster.bootstrap())];
-    let (mut machine, mut random, mut refusals) = (Machine::default(), 1_u64, SortedSet::new());
+    let (mut machine, mut random, mut refusals) = (Machine::default(), 1_u64, BTreeSet::new());
     let mut below = |bound: usize| {
         random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (random >> 33) as usize % bound

@@ -1,7 +1,5 @@
 //! Places the nodes of a directed graph in columns and rows, so that its edges point to the right wherever a cycle does not prevent that.
 
-use types::ColdSort;
-
 /// The column and the row of each node. `columns` has the first column that each node may take. Of the edges in a cycle, the one that comes
 /// last in `edges` points to the left.
 pub(super) fn places(mut columns: Vec<usize>, edges: &[(usize, usize)]) -> Vec<(usize, usize)> {
@@ -33,7 +31,7 @@ pub(super) fn places(mut columns: Vec<usize>, edges: &[(usize, usize)]) -> Vec<(
                 });
                 (neighbours.filter_map(|other| rows[other]).min().unwrap_or(usize::MAX), node)
             }));
-        nodes.cold_sort();
+        nodes.sort();
         for (row, (_, node)) in nodes.into_iter().enumerate() {
             rows[node] = Some(row);
         }

@@ -4,7 +4,6 @@ use std::cmp::Ordering;
 
 use maud::{Html, html};
 use terminal::output::{Column, Value};
-use types::ColdSort;
 
 use super::parts::{self, grouped};
 use crate::query::Query;
@@ -230,7 +229,7 @@ fn sorted(count: usize, order: &str, field: &dyn Fn(usize, &str) -> Option<Value
     }
     let field = |at| field(at, key).map(bare).filter(|value| *value != Value::Null);
     let mut keyed: Vec<_> = (0..count).map(|at| (field(at), at)).collect();
-    keyed.cold_sort_by(|(one, _), (other, _)| match (one, other) {
+    keyed.sort_by(|(one, _), (other, _)| match (one, other) {
         (Some(one), Some(other)) if key == order => compare(one, other),
         (Some(one), Some(other)) => compare(other, one),
         _ => one.is_none().cmp(&other.is_none()),

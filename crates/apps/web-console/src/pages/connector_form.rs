@@ -6,7 +6,6 @@ use commands::workers::{CLASS, Config, Definition, Secrets, has_placeholder};
 use maud::{Html, html};
 use terminal::failure::Failure;
 use terminal::output::{Format, Report, Value, View};
-use types::ColdCollect;
 
 use super::text;
 use crate::changes::connectors::{CREATE, SET, SET_OFFSETS, command, identity};
@@ -173,6 +172,6 @@ fn json_of(config: &Config) -> String {
     if config.is_empty() {
         String::new()
     } else {
-        format!("{:#}", serde_json::Value::Object(members.cold_collect()))
+        format!("{:#}", serde_json::Value::Object(members.collect()))
     }
 }

@@ -4,7 +4,6 @@ use commands::flow::{Stage, StageKind, stages};
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Value, words};
-use types::ColdSort;
 
 use crate::html::diagram::{self, Card, Role};
 use crate::html::parts::{grouped, measured, rounded};
@@ -39,12 +38,12 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
             "Only {CARDS_MAX} of {} writers and readers are shown. The search narrows the picture.",
             cards.len()
         ));
-        cards.cold_sort_by_key(|card| card.problems.is_empty());
+        cards.sort_by_key(|card| card.problems.is_empty());
         cards.truncate(CARDS_MAX);
     }
     topics.extend(cards.iter().filter(|card| card.kind == "rule").flat_map(topics_of).cloned());
     // The order must not change with each sample.
-    topics.cold_sort();
+    topics.sort();
     topics.dedup();
     let is_read = |name| stages.iter().any(|stage| stage.inputs.contains(name));
     cards.extend(topics.iter().map(|name| of_topic(visit, name, is_read(name), &figures)));
@@ -76,7 +75,7 @@ fn chosen_topics(page: &mut Page, visit: &Visit, figures: &Figures, cards: &[Car
     let existing = figures.topics.iter().map(|it| it.name.to_string()).filter(|name| !Figures::is_own(name));
     let missing = cards.iter().flat_map(topics_of).filter(|name| figures.topic(name).is_none());
     let mut topics = Vec::from_iter(existing.chain(missing.cloned()).filter(|name| is_found(name)));
-    topics.cold_sort();
+    topics.sort();
     topics.dedup();
     if topics.len() > TOPICS_MAX {
         page.partial(&format!(
@@ -85,8 +84,8 @@ fn chosen_topics(page: &mut Page, visit: &Visit, figures: &Figures, cards: &[Car
         ));
         let mut troubled =
             Vec::from_iter(cards.iter().filter(|it| !it.problems.is_empty()).flat_map(topics_of));
-        troubled.cold_sort();
-        topics.cold_sort_by_key(|name| {
+        troubled.sort();
+        topics.sort_by_key(|name| {
             let topic = figures.topic(name);
             let is_troubled = troubled.binary_search(&name).is_ok() || topic.is_some_and(|it| it.offline > 0);
             std::cmp::Reverse((is_troubled, topic.map(|it| (it.flow.records.map(f64::to_bits), it.groups))))

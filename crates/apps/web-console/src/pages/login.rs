@@ -9,7 +9,6 @@ use connection::block_in;
 use maud::html;
 use terminal::failure::Failure;
 use tokio::time::Instant;
-use types::ColdCollect;
 
 use web_api::{Request, Response, StatusCode, header};
 
@@ -228,7 +227,7 @@ fn begin_session(
         }
     };
     ids.iter().for_each(|id| console.sessions.end(id));
-    let session = Session::new(frame.session.logins.clone().into_iter().chain(logins).cold_collect());
+    let session = Session::new(frame.session.logins.clone().into_iter().chain(logins).collect());
     console.sessions.begin(id.clone(), session, Instant::now());
     let response = match is_named {
         _ if frame.is_json => frame.page(Page::default()),

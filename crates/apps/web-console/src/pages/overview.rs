@@ -5,7 +5,6 @@ use commands::checks::{Finding, State};
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column, words};
-use types::ColdSort;
 
 use super::{groups, topics};
 use crate::html::parts::{self, bytes_per_second, measured, milliseconds, rounded};
@@ -103,7 +102,7 @@ fn findings(page: &mut Page, sample: &Sample) {
     let mut wrong: Vec<&Finding> = sample.findings.iter().flat_map(|all| all.iter()).collect();
     let is_limited = wrong.iter().any(|finding| finding.is_denied());
     wrong.retain(|finding| finding.state >= State::Warning && !finding.is_denied());
-    wrong.cold_sort_by_key(|finding| std::cmp::Reverse(finding.state));
+    wrong.sort_by_key(|finding| std::cmp::Reverse(finding.state));
     let age =
         words::duration_ms(i64::try_from(sample.checked_at.elapsed().as_secs().max(1)).unwrap_or(0) * 1000);
     page.html(html! {
@@ -146,12 +145,12 @@ fn checked(sample: &Sample) -> String {
 fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
     let mut busiest: Vec<_> = figures.topics.iter().filter(|topic| !visit.folds(&topic.name)).collect();
     // `f64` is not `Ord`, so the sort key uses the rate's bits, which for positive numbers sort like the numbers.
-    busiest.cold_sort_by_key(|it| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
+    busiest.sort_by_key(|it| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
     let busiest: Vec<_> = busiest.iter().take(TOP).map(|topic| topics::item(topic)).collect();
     page.heading("Busiest topics");
     page.table(visit, &Table::new("topics", Named::Topic, "There are no topics.").of(BUSIEST, &busiest));
     let mut lagging: Vec<_> = figures.groups.iter().filter(|(_, group)| group.flow.lag > Some(0)).collect();
-    lagging.cold_sort_by_key(|(_, group)| std::cmp::Reverse(group.flow.lag));
+    lagging.sort_by_key(|(_, group)| std::cmp::Reverse(group.flow.lag));
     let lagging: Vec<_> = lagging.iter().take(TOP).map(|(name, group)| groups::item(name, group)).collect();
     page.heading("Groups furthest behind");
     groups::warn_if_partial(page, figures);

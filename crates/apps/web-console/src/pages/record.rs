@@ -9,7 +9,6 @@ use record_formats::text_search::TextSearch;
 use registry_client::{Part, SchemaId, id_text};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
-use types::ColdCollect;
 use web_api::Response;
 
 use crate::html::{Page, Place, record};
@@ -165,7 +164,7 @@ fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Fai
         Some(_) => offset..offset + 1,
     };
     let mut found = None;
-    reader.read(&once((partition, range)).cold_collect(), &mut |event| {
+    reader.read(&once((partition, range)).collect(), &mut |event| {
         if let Event::Record(_, record, origin) = event {
             found = Some(Found::of(partition, record, origin, max));
         }

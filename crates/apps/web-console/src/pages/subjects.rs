@@ -6,7 +6,6 @@ use record_formats::registry::failure;
 use registry_client::{Deleted, Part, Setting, in_context_of};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
-use types::ColdSort;
 
 use super::{schema, topic};
 use crate::changes::schemas::REGISTER;
@@ -120,7 +119,7 @@ pub(super) fn rows(
 fn names(visit: &Visit, deleted: Deleted, is_wanted: &dyn Fn(&str) -> bool) -> Result<Vec<String>, Failure> {
     let mut names = visit.wait(visit.registry()?.subjects(deleted)).map_err(failure)?;
     names.retain(|name| is_wanted(name));
-    names.cold_sort();
+    names.sort();
     Ok(names)
 }
 

@@ -6,7 +6,6 @@ use std::iter::once;
 
 use record_loops::console::{Event, Found, Next};
 use terminal::failure::Failure;
-use types::ColdCollect;
 
 use super::reader::Reader;
 use crate::visit::Visit;
@@ -27,7 +26,7 @@ impl Outcomes {
     /// Finds the outcomes of the transactional `records`; none unless the visit includes uncommitted records.
     pub(crate) fn of<'a>(visit: &Visit, records: impl Iterator<Item = &'a Found>) -> Result<Self, Failure> {
         let asked = records.filter(|it| it.is_transactional && visit.query.has("uncommitted"));
-        let mut outcomes = Self(asked.map(|it| ((it.partition, it.offset), Self::UNDECIDED)).cold_collect());
+        let mut outcomes = Self(asked.map(|it| ((it.partition, it.offset), Self::UNDECIDED)).collect());
         if !outcomes.0.is_empty() {
             outcomes.read(&Visit { query: visit.query.clone().without("uncommitted"), ..visit.clone() })?;
         }
@@ -53,7 +52,7 @@ impl Outcomes {
         self.0.extend(decided.iter().map(|place| (*place, Self::ABORTED)));
         for run in decided.chunk_by(|one, next| one.0 == next.0 && next.1 - one.1 < GAP_MAX) {
             let ((partition, first), (_, last)) = (run[0], run[run.len() - 1]);
-            reader.read(&once((partition, first..last + 1)).cold_collect(), &mut |event| {
+            reader.read(&once((partition, first..last + 1)).collect(), &mut |event| {
                 if let Event::Record(_, record, _) = event {
                     self.0.entry((partition, record.offset.0)).and_modify(|it| *it = Self::COMMITTED);
                 }

@@ -9,7 +9,7 @@ use commands::workers::without_secrets;
 use record_loops::console::{Event, Feed, Listener, Next, PARTITIONS_MAX, Ranges, SchemaDecoder};
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
-use types::{ColdCollect, Offset, TopicName, TopicPartition, Uuid};
+use types::{Offset, TopicName, TopicPartition, Uuid};
 
 use crate::visit::Visit;
 use crate::watch::Figures;
@@ -115,7 +115,7 @@ impl<'a> Reader<'a> {
         spec: OffsetSpec,
         isolation_level: IsolationLevel,
     ) -> Result<BTreeMap<i32, i64>, Failure> {
-        let specs = self.online.iter().map(|index| (self.partition(*index), spec)).cold_collect();
+        let specs = self.online.iter().map(|index| (self.partition(*index), spec)).collect();
         let mut offsets = BTreeMap::new();
         for (partition, listed) in
             self.visit.wait(self.visit.admin().list_offsets(&specs, isolation_level))?
@@ -136,10 +136,7 @@ impl<'a> Reader<'a> {
             self.open_transactions = self.online.iter().copied().filter(is_open).collect();
             ends = stable;
         }
-        Ok(begins
-            .iter()
-            .filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?)))
-            .cold_collect())
+        Ok(begins.iter().filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?))).collect())
     }
 
     /// Reads the ranges, at most 16 partitions at a time. Returns `false` if the listener has stopped the reading.
@@ -147,7 +144,7 @@ impl<'a> Reader<'a> {
         let ranges: Vec<_> = ranges.clone().into_iter().filter(|(_, range)| !range.is_empty()).collect();
         for some in ranges.chunks(PARTITIONS_MAX) {
             let timeout = self.visit.cluster.settings.timeout;
-            if !self.read_together(some.iter().cloned().cold_collect(), timeout, listen)? {
+            if !self.read_together(some.iter().cloned().collect(), timeout, listen)? {
                 return Ok(false);
             }
         }
@@ -160,7 +157,7 @@ impl<'a> Reader<'a> {
         from: &BTreeMap<i32, i64>,
         listen: &mut Listener<'_>,
     ) -> Result<(), Failure> {
-        let ranges = from.iter().map(|(index, offset)| (*index, *offset..i64::MAX)).cold_collect();
+        let ranges = from.iter().map(|(index, offset)| (*index, *offset..i64::MAX)).collect();
         self.read_together(ranges, Duration::MAX, listen).map(drop)
     }
 

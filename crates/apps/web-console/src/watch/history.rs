@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use types::{ColdCollect, TopicName};
+use types::TopicName;
 
 use super::{Flow, Sample};
 
@@ -94,7 +94,7 @@ impl History {
         };
         flows.sort_by_cached_key(weight);
         flows.truncate(max);
-        let kept: BTreeMap<Subject, Flow> = flows.into_iter().cold_collect();
+        let kept: BTreeMap<Subject, Flow> = flows.into_iter().collect();
         // Subjects that are missing from this sample keep their histories while fewer than `max` are kept, because they may return soon.
         // For example, groups are missing while their coordinator restarts.
         let mut room = max - kept.len();

@@ -11,7 +11,6 @@ use protocol::messages::describe_acls_response::DescribeAclsResource;
 pub use security::acl::{
     Acl, AclFilter, AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
-use types::ColdCollect;
 
 use super::ask::Target;
 use super::{Admin, Outcomes, outcome, whole};
@@ -121,7 +120,7 @@ impl Admin {
             let subject = format!("an ACL of {}", acl.principal);
             (acl.clone(), outcome(&subject, result.error_code, result.error_message, "ALTER"))
         });
-        Ok(outcomes.cold_collect())
+        Ok(outcomes.collect())
     }
 
     /// Removes the ACLs that match the filter, and returns them.

@@ -2,7 +2,7 @@
 
 use protocol::Request;
 use protocol::messages::describe_cluster_request::DescribeClusterRequest;
-use types::{ColdSort, NodeId};
+use types::NodeId;
 
 use super::ask::Target;
 use super::{Admin, whole};
@@ -107,7 +107,7 @@ impl Admin {
                 is_fenced: broker.is_fenced,
             })
             .collect();
-        nodes.cold_sort_by_key(|node| node.id);
+        nodes.sort_by_key(|node| node.id);
         Ok(ClusterDescription {
             cluster_id: answer.cluster_id,
             controller: Some(NodeId(answer.controller_id)).filter(|node| node.0 >= 0),

@@ -12,7 +12,7 @@ use protocol::messages::describe_delegation_token_response::DescribedDelegationT
 use protocol::messages::expire_delegation_token_request::ExpireDelegationTokenRequest;
 use protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequest;
 use security::Secret;
-use types::{ColdCollect, ErrorCode, NodeId, base64};
+use types::{ErrorCode, NodeId, base64};
 
 use super::ask::{RESTART_TIME, Target};
 use super::{Admin, Outcomes, whole};
@@ -188,7 +188,7 @@ impl Admin {
         let tokens = answers.into_iter().map(|(node, answer)| {
             (node, answer.map(|it| it.tokens.into_iter().map(described).collect::<Vec<_>>()))
         });
-        Ok(tokens.cold_collect())
+        Ok(tokens.collect())
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use protocol::Request;
 use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use super::ask::Target;
 use super::{Admin, Effect, Outcomes, outcome};
@@ -126,7 +126,7 @@ impl Admin {
         }
         let apis = answer.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version)));
         let features_epoch = Some(answer.finalized_features_epoch).filter(|epoch| *epoch >= 0);
-        Ok(NodeVersions { apis: apis.cold_collect(), features, features_epoch })
+        Ok(NodeVersions { apis: apis.collect(), features, features_epoch })
     }
 
     /// Changes the finalized levels of features. Either all updates are made or none.
@@ -184,8 +184,7 @@ impl Admin {
             let subject = UpdateFeaturesRequest::API.to_owned();
             return Err(ClientError::Topic { subject, code, message: answer.error_message });
         }
-        let mut outcomes: Outcomes<String, ()> =
-            updates.keys().map(|name| (name.clone(), Ok(()))).cold_collect();
+        let mut outcomes: Outcomes<String, ()> = updates.keys().map(|name| (name.clone(), Ok(()))).collect();
         for result in answer.results {
             let outcome = outcome(&result.feature, result.error_code, result.error_message, "ALTER");
             outcomes.insert(result.feature, outcome);

@@ -6,7 +6,7 @@ use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, Desc
 use protocol::messages::describe_log_dirs_response::DescribeLogDirsResponse;
 use protocol::{Request, load_tags};
 use types::load::BrokerLoad;
-use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicPartition};
+use types::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 
 use super::ask::{RESTART_TIME, Target};
 use super::{Admin, Outcomes, whole};
@@ -105,7 +105,7 @@ impl Admin {
     ) -> Result<Outcomes<NodeId, Vec<LogDirDescription>>, ClientError> {
         let answers =
             self.ask_every_broker(&request(filter), RESTART_TIME, |answer| answer.error_code).await?;
-        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(described))).cold_collect())
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(described))).collect())
     }
 
     /// Returns what each broker stores, and which of its directories are cordoned. Brokers of Milena add the recent rates of their
@@ -117,7 +117,7 @@ impl Admin {
     pub async fn describe_loads_by_broker(&self) -> Result<Outcomes<NodeId, BrokerLoad>, ClientError> {
         let answers =
             self.ask_every_broker(&load_tags::question(), RESTART_TIME, |answer| answer.error_code).await?;
-        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(load_tags::answered))).cold_collect())
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(load_tags::answered))).collect())
     }
 }
 

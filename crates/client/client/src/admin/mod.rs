@@ -64,7 +64,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId};
 
 use crate::error::{ClientError, error_code};
 use crate::network_client::NetworkClient;
@@ -155,7 +155,7 @@ impl Admin {
     /// these brokers. Use it for brokers that are known to be down, so that calls do not wait for them.
     #[must_use]
     pub fn excluding_brokers(&self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
-        Self { excluded: Arc::new(brokers.into_iter().cold_collect()), ..self.clone() }
+        Self { excluded: Arc::new(brokers.into_iter().collect()), ..self.clone() }
     }
 
     /// The earlier name of [`Admin::excluding_brokers`].

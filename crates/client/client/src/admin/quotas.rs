@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use protocol::Request;
 use protocol::messages::alter_client_quotas_request::{self as alter, AlterClientQuotasRequest, OpData};
 use protocol::messages::describe_client_quotas_request::{ComponentData, DescribeClientQuotasRequest};
-use types::ColdCollect;
 
 use super::ask::Target;
 use super::{Admin, Effect, Outcomes, outcome, whole};
@@ -90,7 +89,7 @@ impl Admin {
         let quotas = answer.entries.unwrap_or_default().into_iter().map(|entry| {
             let entity = entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
             let values = entry.values.into_iter().map(|value| (value.key, value.value));
-            (entity.cold_collect(), values.cold_collect())
+            (entity.collect(), values.collect())
         });
         Ok(quotas.collect())
     }
@@ -157,13 +156,13 @@ impl Admin {
             .await?;
         let outcomes = answer.entries.into_iter().map(|entry| {
             let entity: QuotaEntity =
-                entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).cold_collect();
+                entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).collect();
             let parts = entity
                 .iter()
                 .map(|(kind, name)| format!("{kind} {}", name.as_deref().unwrap_or("<default>")));
             let subject = parts.collect::<Vec<_>>().join(", ");
             (entity, outcome(&subject, entry.error_code, entry.error_message, "ALTER_CONFIGS"))
         });
-        Ok(outcomes.cold_collect())
+        Ok(outcomes.collect())
     }
 }

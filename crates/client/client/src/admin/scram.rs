@@ -10,7 +10,6 @@ use protocol::messages::alter_user_scram_credentials_request::{
 use protocol::messages::describe_user_scram_credentials_request::{
     DescribeUserScramCredentialsRequest, UserName,
 };
-use types::ColdCollect;
 
 use security::Secret;
 
@@ -201,7 +200,7 @@ impl Admin {
                 outcome(&format!("user {}", result.user), result.error_code, result.error_message, "ALTER");
             (result.user, outcome.map(|()| credentials))
         });
-        Ok(described.cold_collect())
+        Ok(described.collect())
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::{Fact, Wait, WhyResponse};
-use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicPartition};
+use types::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use waits::{self, Explanation, FactValue, FlightState, Needed, QueueReport, RecordsInFlight, Report};
 
 use crate::admin::concurrently::concurrently;
@@ -65,7 +65,7 @@ impl Admin {
     ) -> Result<Outcomes<NodeId, QueueReport>, ClientError> {
         let request = WhyRequest { subject_type: QUEUE, name: group_id.to_owned(), ..WhyRequest::default() };
         let answers = self.why_everywhere(&request, &ErrorSubject::Group(group_id).to_string()).await?;
-        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(queue_report))).cold_collect())
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(queue_report))).collect())
     }
 
     /// Returns what each broker knows about the storage of a topic, or of one of its partitions: what waits for uploads or for a change
@@ -83,7 +83,7 @@ impl Admin {
         let (name, partition) = (topic.unwrap_or_default().to_owned(), partition.map_or(-1, |it| it.0));
         let request = WhyRequest { subject_type: STORAGE, name, partition, ..WhyRequest::default() };
         let answers = self.why_everywhere(&request, topic.unwrap_or("the cluster")).await?;
-        Ok(answers.into_iter().map(|(node, answer)| (node, answer.and_then(report))).cold_collect())
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.and_then(report))).collect())
     }
 
     #[io::boxed]

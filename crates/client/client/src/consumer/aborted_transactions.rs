@@ -4,15 +4,17 @@
 //! the first offset of each. From this offset, the batches of the producer are skipped until its abort
 //! marker.
 
+use std::collections::BTreeSet;
+
 use record::{ControlRecordType, Limits, RecordBatch, RecordError, control_batch};
-use types::{Offset, ProducerId, SortedSet};
+use types::{Offset, ProducerId};
 
 /// The aborted transactions in one fetched range.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AbortedTransactions {
     /// Transactions that begin later, sorted by first offset in descending order.
     upcoming: Vec<(Offset, ProducerId)>,
-    open: SortedSet<ProducerId>,
+    open: BTreeSet<ProducerId>,
 }
 
 impl AbortedTransactions {
@@ -20,7 +22,7 @@ impl AbortedTransactions {
     pub(crate) fn new(transactions: impl IntoIterator<Item = (ProducerId, Offset)>) -> Self {
         let mut upcoming: Vec<_> = transactions.into_iter().map(|(id, first)| (first, id)).collect();
         upcoming.sort_unstable_by(|left, right| right.cmp(left));
-        Self { upcoming, open: SortedSet::new() }
+        Self { upcoming, open: BTreeSet::new() }
     }
 
     /// Whether the records of `batch` must be skipped, because they are aborted or markers. Batches must be

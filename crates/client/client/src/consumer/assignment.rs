@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use regex::Regex;
 use tokio::time::Instant;
-use types::{ColdCollect, Offset, TopicName, TopicPartition};
+use types::{Offset, TopicName, TopicPartition};
 
 use crate::consumer::listener::NoListener;
 use crate::consumer::machine::Position;
@@ -123,7 +123,7 @@ impl Consumer {
 
     /// The topics of the current subscription.
     pub fn subscription(&self) -> BTreeSet<TopicName> {
-        self.shared.machine().subscribed_topics().into_iter().cold_collect()
+        self.shared.machine().subscribed_topics().into_iter().collect()
     }
 
     /// The partitions that are currently assigned.

@@ -1,6 +1,7 @@
 //! The task of a consumer. It executes the effects of the [state machine](super::machine) and passes their
 //! results to it.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 
 use io::TaskSet;
@@ -9,7 +10,7 @@ use protocol::messages::list_offsets_request::ListOffsetsRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
-use types::{Mutex, NodeId, SortedMap, TopicName, TopicPartition, Uuid};
+use types::{Mutex, NodeId, TopicName, TopicPartition, Uuid};
 
 use crate::call::Call;
 use crate::consumer::assignor::{Offered, OfferedTopic};
@@ -188,7 +189,7 @@ async fn call_node<R: Call>(
 }
 
 /// The new leaders that a Fetch response names for partitions which the broker no longer leads.
-fn hints(answer: &FetchResponse, names: &SortedMap<Uuid, TopicName>) -> LeaderHints {
+fn hints(answer: &FetchResponse, names: &BTreeMap<Uuid, TopicName>) -> LeaderHints {
     let mut hints = LeaderHints::default();
     hints.of_fetch(&answer.node_endpoints);
     for topic in &answer.responses {

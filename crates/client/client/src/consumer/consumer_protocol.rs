@@ -5,6 +5,8 @@
 //! it got them (KIP-792), 3 the rack (KIP-881). For newer versions, a member reads only the fields that it
 //! knows.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use protocol::records::consumer_protocol_assignment::{
     ConsumerProtocolAssignment, TopicPartition as AssignedTopic,
@@ -13,7 +15,7 @@ use protocol::records::consumer_protocol_subscription::{
     ConsumerProtocolSubscription, TopicPartition as OwnedTopic,
 };
 use protocol::{DecodeError, Reader, Writer};
-use types::{SortedMap, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use crate::consumer::assignor::MemberSubscription;
 
@@ -100,8 +102,8 @@ pub(crate) fn assignment_message(bytes: Bytes) -> Result<ConsumerProtocolAssignm
     ConsumerProtocolAssignment::decode(&mut reader, version)
 }
 
-fn by_topic(partitions: &[TopicPartition]) -> SortedMap<String, Vec<i32>> {
-    let mut topics: SortedMap<String, Vec<i32>> = SortedMap::new();
+fn by_topic(partitions: &[TopicPartition]) -> BTreeMap<String, Vec<i32>> {
+    let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for partition in partitions {
         topics.entry(partition.topic.to_string()).or_default().push(partition.partition.0);
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tokio::time::timeout;
-use types::{ColdCollect, LeaderEpoch, Offset, TopicPartition};
+use types::{LeaderEpoch, Offset, TopicPartition};
 
 use crate::consumer::machine::Position;
 use crate::consumer::offset_lookup::{self, OffsetAndTimestamp};
@@ -144,9 +144,9 @@ impl Consumer {
         partitions: &[TopicPartition],
         wanted: OffsetSpec,
     ) -> Result<BTreeMap<TopicPartition, Offset>, ClientError> {
-        let wanted = partitions.iter().map(|partition| (partition.clone(), wanted)).cold_collect();
+        let wanted = partitions.iter().map(|partition| (partition.clone(), wanted)).collect();
         let found = offset_lookup::find(&self.client, &self.config, &wanted).await?;
-        Ok(found.into_iter().map(|(partition, found)| (partition, found.offset)).cold_collect())
+        Ok(found.into_iter().map(|(partition, found)| (partition, found.offset)).collect())
     }
 
     /// Returns for each partition the first record whose timestamp is equal to the given one or later, in
@@ -179,10 +179,8 @@ impl Consumer {
         &self,
         times: &BTreeMap<TopicPartition, i64>,
     ) -> Result<BTreeMap<TopicPartition, OffsetAndTimestamp>, ClientError> {
-        let wanted = times
-            .iter()
-            .map(|(partition, time)| (partition.clone(), OffsetSpec::Timestamp(*time)))
-            .cold_collect();
+        let wanted =
+            times.iter().map(|(partition, time)| (partition.clone(), OffsetSpec::Timestamp(*time))).collect();
         let mut found = offset_lookup::find(&self.client, &self.config, &wanted).await?;
         found.retain(|_, found| found.offset.0 >= 0);
         Ok(found)

@@ -1,11 +1,13 @@
 //! Topic ids in OffsetCommit and OffsetFetch, from version 10 on (KIP-848). They distinguish a topic from a
 //! deleted one with the same name.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::offset_commit_request::OffsetCommitRequest;
 use protocol::messages::offset_commit_response::OffsetCommitResponse;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use crate::metadata::ClusterMetadata;
 
@@ -15,7 +17,7 @@ const LAST_VERSION_WITH_NAMES: i16 = 9;
 /// The ids of the topics in a request.
 #[derive(Debug, Default)]
 pub(super) struct TopicIds {
-    names: SortedMap<Uuid, String>,
+    names: BTreeMap<Uuid, String>,
     /// Whether the id of a topic is unknown.
     lacks_one: bool,
 }

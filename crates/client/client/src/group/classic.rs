@@ -9,7 +9,7 @@ use protocol::messages::heartbeat_request::HeartbeatRequest;
 use protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
 use protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
-use types::{ColdCollect, ErrorCode, Mutex, NodeId, TopicName, TopicPartition};
+use types::{ErrorCode, Mutex, NodeId, TopicName, TopicPartition};
 
 use crate::admin::{Admin, outcome};
 use crate::call::Call;
@@ -64,7 +64,7 @@ impl Coordinator {
     ) -> Result<Joined, ClientError> {
         let millis = |time: Duration| i32::try_from(time.as_millis()).unwrap_or(i32::MAX);
         let metadata = consumer_protocol::encode_subscription(&MemberSubscription {
-            topics: topics.into_iter().cold_collect(),
+            topics: topics.into_iter().collect(),
             user_data: Some(user_data.to_vec()),
             ..Default::default()
         });

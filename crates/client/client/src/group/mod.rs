@@ -13,7 +13,7 @@ use std::time::Duration;
 use io::TaskSet;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
-use types::{ColdCollect, TopicPartition};
+use types::TopicPartition;
 
 use crate::admin::OffsetToCommit;
 use crate::consumer::machine::MemberMachine;
@@ -69,5 +69,5 @@ fn to_commit(offsets: Offsets) -> BTreeMap<TopicPartition, OffsetToCommit> {
     let one = |(partition, OffsetAndMetadata { offset, leader_epoch, metadata })| {
         (partition, OffsetToCommit { offset, leader_epoch: Some(leader_epoch), metadata })
     };
-    offsets.into_iter().map(one).cold_collect()
+    offsets.into_iter().map(one).collect()
 }

@@ -1,12 +1,13 @@
 //! The records that wait to be sent: `send` appends them, in a queue of batches for each partition, and the
 //! [sender](super::sender) takes the batches.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 
 use record::BatchBuilder;
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{Instant, timeout_at};
-use types::{ErrorCode, Mutex, Offset, PartitionIndex, SortedMap, TopicName, TopicPartition};
+use types::{ErrorCode, Mutex, Offset, PartitionIndex, TopicName, TopicPartition};
 
 use crate::error::ClientError;
 use crate::network_client::{NetworkClient, topic_error};
@@ -25,14 +26,14 @@ pub(crate) struct RecordAccumulator {
     memory: Semaphore,
     /// Batches without a result so far, by their number. The value is the number of parts: 1, unless the
     /// batch was split.
-    incomplete: watch::Sender<SortedMap<u64, usize>>,
+    incomplete: watch::Sender<BTreeMap<u64, usize>>,
     /// Notified when there may be a new batch to send.
     work: Notify,
 }
 
 #[derive(Default)]
 struct Queues {
-    topics: SortedMap<TopicName, TopicQueue>,
+    topics: BTreeMap<TopicName, TopicQueue>,
     /// The number of the last batch that was created.
     batches_so_far: u64,
     /// The number of callers that wait in `flush`.
@@ -58,7 +59,7 @@ impl RecordAccumulator {
             transactions,
             queues: Mutex::new(Queues::default()),
             memory,
-            incomplete: watch::Sender::new(SortedMap::new()),
+            incomplete: watch::Sender::new(BTreeMap::new()),
             work: Notify::new(),
         }
     }
@@ -313,7 +314,7 @@ impl RecordAccumulator {
         let _flushing = Flushing::new(self);
         let last = self.lock().batches_so_far;
         self.work.notify_one();
-        let is_done = |incomplete: &SortedMap<u64, usize>| {
+        let is_done = |incomplete: &BTreeMap<u64, usize>| {
             incomplete.first_key_value().is_none_or(|(oldest, _)| *oldest > last)
         };
         // The channel cannot be closed, because `self` owns its sender.
@@ -331,7 +332,7 @@ impl RecordAccumulator {
     pub(crate) fn abandon(&self) {
         self.close();
         drop(self.take_all());
-        self.incomplete.send_modify(SortedMap::clear);
+        self.incomplete.send_modify(BTreeMap::clear);
     }
 
     /// Whether any batch has no result yet.
@@ -360,7 +361,7 @@ impl RecordAccumulator {
 }
 
 /// Removes one part of a batch. After [`RecordAccumulator::abandon`] there is none.
-fn has_ended(incomplete: &mut SortedMap<u64, usize>, order: u64) {
+fn has_ended(incomplete: &mut BTreeMap<u64, usize>, order: u64) {
     if let Some(parts) = incomplete.get_mut(&order) {
         *parts -= 1;
         if *parts == 0 {

@@ -1,11 +1,13 @@
 //! The requests of the sender that are not Produce requests: for metadata, for a producer id, and those of
 //! transactions. Each runs in a task of its own.
 
+use std::collections::BTreeSet;
+
 use io::TaskSet;
 use protocol::Request;
 use protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use tokio::time::Instant;
-use types::{ProducerEpoch, ProducerId, SortedSet, TopicName, TopicPartition};
+use types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
 
 use crate::background_request::BackgroundRequest;
 use crate::config::ClientConfig;
@@ -73,7 +75,7 @@ impl BackgroundCalls {
         }
         let client = self.client.clone();
         self.calls.spawn(async move {
-            let topics: SortedSet<TopicName> = partitions.iter().map(|it| it.topic.clone()).collect();
+            let topics: BTreeSet<TopicName> = partitions.iter().map(|it| it.topic.clone()).collect();
             let topics: Vec<TopicName> = topics.into_iter().collect();
             CallResult::Metadata(client.refresh(&topics, AutoCreate::Allowed).await.map(|()| partitions))
         });

@@ -1,9 +1,11 @@
 //! Produce requests without a response so far. Their batches are kept here, so that they can fail after
 //! `delivery.timeout.ms` without waiting for the response.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use tokio::time::{Duration, Instant};
-use types::{SortedMap, TopicPartition};
+use types::TopicPartition;
 
 use crate::producer::batch::ProducerBatch;
 
@@ -14,7 +16,7 @@ pub(super) type SealedBatch = (TopicPartition, Bytes);
 #[derive(Default)]
 pub(super) struct InFlightRequests {
     last_id: u64,
-    requests: SortedMap<u64, Vec<ProducerBatch>>,
+    requests: BTreeMap<u64, Vec<ProducerBatch>>,
 }
 
 impl InFlightRequests {

@@ -1,7 +1,9 @@
 //! Which broker a batch is sent to, and the search for the new leader of a partition whose leader has failed.
 
+use std::collections::BTreeMap;
+
 use tokio::time::Instant;
-use types::{NodeId, SortedMap, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::error::ClientError;
 use crate::network_client::NetworkClient;
@@ -16,12 +18,12 @@ const SEARCHED_ATTEMPTS_MAX: u32 = 4;
 pub(super) struct Leaders {
     client: NetworkClient,
     /// Partitions whose leader has failed, with this leader, while their batches wait to be retried.
-    deserted: SortedMap<TopicPartition, NodeId>,
+    deserted: BTreeMap<TopicPartition, NodeId>,
 }
 
 impl Leaders {
     pub(super) fn new(client: NetworkClient) -> Self {
-        Self { client, deserted: SortedMap::new() }
+        Self { client, deserted: BTreeMap::new() }
     }
 
     /// Groups partitions by their leader. Also returns the partitions whose metadata must be requested,
@@ -30,8 +32,8 @@ impl Leaders {
         &self,
         partitions: Vec<TopicPartition>,
         now: Instant,
-    ) -> (SortedMap<NodeId, Vec<TopicPartition>>, Vec<TopicPartition>) {
-        let mut by_leader: SortedMap<NodeId, Vec<TopicPartition>> = SortedMap::new();
+    ) -> (BTreeMap<NodeId, Vec<TopicPartition>>, Vec<TopicPartition>) {
+        let mut by_leader: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
         let mut to_be_asked = Vec::new();
         let max_age = self.client.config().metadata_max_age;
         for partition in partitions {

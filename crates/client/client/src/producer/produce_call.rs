@@ -1,10 +1,11 @@
 //! Sends batches of several partitions in one Produce request, and splits the response by partition.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use protocol::messages::produce_response::ProduceResponse;
-use types::{ErrorCode, NodeId, SortedMap, TopicName, TopicPartition, Uuid};
+use types::{ErrorCode, NodeId, TopicName, TopicPartition, Uuid};
 
 use crate::error::{ClientError, error_code};
 use crate::leader_hints::LeaderHints;
@@ -47,7 +48,7 @@ pub(crate) struct PartitionAnswer {
 }
 
 /// The responses by partition.
-pub(crate) type Answers = SortedMap<TopicPartition, PartitionAnswer>;
+pub(crate) type Answers = BTreeMap<TopicPartition, PartitionAnswer>;
 
 /// Writes sealed batches, at most one for each partition, to the leader of these partitions. Returns a future
 /// for the response; `None` with `acks=0`, which has no response.
@@ -58,7 +59,7 @@ pub(crate) async fn begin(
     batches: Vec<SealedBatch>,
 ) -> Result<Option<impl Future<Output = Result<Answers, ClientError>> + Send + use<>>, ClientError> {
     let connection = client.node(node).await.map_err(unsent)?;
-    let mut topics: SortedMap<TopicName, TopicProduceData> = SortedMap::new();
+    let mut topics: BTreeMap<TopicName, TopicProduceData> = BTreeMap::new();
     for (partition, batch) in batches {
         let topic = topics.entry(partition.topic).or_insert_with_key(|name| TopicProduceData {
             name: name.to_string(),
@@ -112,12 +113,8 @@ fn unsent(error: ClientError) -> ClientError {
 
 /// Splits the response by partition. For versions with topic ids, `names` maps them to the names in the
 /// request, because a topic with the same name may have been created again since then.
-fn answers(
-    response: ProduceResponse,
-    names: &SortedMap<Uuid, TopicName>,
-    hints: &mut LeaderHints,
-) -> Answers {
-    let mut answers = SortedMap::new();
+fn answers(response: ProduceResponse, names: &BTreeMap<Uuid, TopicName>, hints: &mut LeaderHints) -> Answers {
+    let mut answers = BTreeMap::new();
     for topic in response.responses {
         let name = match topic.name.is_empty() {
             true => names.get(&topic.topic_id).cloned(),

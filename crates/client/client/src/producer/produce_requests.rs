@@ -1,9 +1,11 @@
 //! The Produce requests in flight, and the queue and task of each broker, which sends them.
 
+use std::collections::BTreeMap;
+
 use io::TaskSet;
 use tokio::sync::mpsc;
 use tokio::time::{Duration, Instant};
-use types::{NodeId, SortedMap, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::error::ClientError;
 use crate::network_client::NetworkClient;
@@ -16,7 +18,7 @@ use crate::producer::produce_call::{Answers, Terms};
 pub(super) struct ProduceRequests {
     client: NetworkClient,
     in_flight: InFlightRequests,
-    queues: SortedMap<NodeId, BrokerQueue>,
+    queues: BTreeMap<NodeId, BrokerQueue>,
     /// The task of each broker.
     tasks: TaskSet<()>,
     answers: mpsc::UnboundedReceiver<Produced>,
@@ -48,7 +50,7 @@ impl ProduceRequests {
         Self {
             client,
             in_flight: InFlightRequests::default(),
-            queues: SortedMap::new(),
+            queues: BTreeMap::new(),
             tasks: TaskSet::new(),
             answers,
             answered,

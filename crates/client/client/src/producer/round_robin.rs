@@ -1,6 +1,8 @@
 //! Kafka's RoundRobinPartitioner: each record goes to the next partition. Keys are ignored.
 
-use types::{Mutex, PartitionIndex, SortedMap, TopicName};
+use std::collections::BTreeMap;
+
+use types::{Mutex, PartitionIndex, TopicName};
 
 use crate::metadata::TopicMetadata;
 use crate::producer::{Partitioner, ProducerRecord};
@@ -9,7 +11,7 @@ use crate::producer::{Partitioner, ProducerRecord};
 #[derive(Debug, Default)]
 pub(crate) struct RoundRobin {
     /// The number of records so far, by topic.
-    records: Mutex<SortedMap<TopicName, usize>>,
+    records: Mutex<BTreeMap<TopicName, usize>>,
 }
 
 impl Partitioner for RoundRobin {

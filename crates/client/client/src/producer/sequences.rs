@@ -5,10 +5,11 @@
 //! have their numbers already. It then gets a new producer id, with which the numbers of all partitions start
 //! at 0.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
-use types::{ProducerEpoch, ProducerId, Sequence, SortedMap, TopicPartition};
+use types::{ProducerEpoch, ProducerId, Sequence, TopicPartition};
 
 use crate::producer::batch::ProducerState;
 
@@ -21,11 +22,11 @@ const KNOWN: Duration = Duration::from_secs(300);
 #[derive(Debug, Default)]
 pub(crate) struct Sequences {
     producer: Option<(ProducerId, ProducerEpoch)>,
-    next: SortedMap<TopicPartition, Sequence>,
+    next: BTreeMap<TopicPartition, Sequence>,
     /// The sequence number after the last acknowledged record, which the broker expects next.
-    expected: SortedMap<TopicPartition, Sequence>,
+    expected: BTreeMap<TopicPartition, Sequence>,
     /// The last acknowledged records, including those with an earlier producer id.
-    acknowledged: SortedMap<TopicPartition, Acknowledged>,
+    acknowledged: BTreeMap<TopicPartition, Acknowledged>,
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -1,11 +1,11 @@
 //! The batches of one topic that wait to be sent, and the choice of a partition for its next record.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use record::{Compression, HEADER_SIZE};
 use tokio::time::Instant;
-use types::{NodeId, PartitionIndex, SortedMap, TopicPartition};
+use types::{NodeId, PartitionIndex, TopicPartition};
 
 use crate::error::ClientError;
 use crate::metadata::{PartitionMetadata, TopicMetadata};
@@ -20,12 +20,12 @@ pub(super) struct TopicQueue {
     topic: Arc<TopicMetadata>,
     version: u64,
     sticky: StickyPartition,
-    partitions: SortedMap<PartitionIndex, PartitionQueue>,
+    partitions: BTreeMap<PartitionIndex, PartitionQueue>,
 }
 
 impl TopicQueue {
     pub(super) fn new(topic: Arc<TopicMetadata>, version: u64) -> Self {
-        Self { topic, version, sticky: StickyPartition::default(), partitions: SortedMap::new() }
+        Self { topic, version, sticky: StickyPartition::default(), partitions: BTreeMap::new() }
     }
 
     pub(super) const fn version(&self) -> u64 {
@@ -98,7 +98,7 @@ impl TopicQueue {
 /// due for longer than this time.
 fn choose(
     topic: &TopicMetadata,
-    queues: &SortedMap<PartitionIndex, PartitionQueue>,
+    queues: &BTreeMap<PartitionIndex, PartitionQueue>,
     config: &ProducerConfig,
     entropy: &io::Entropy,
 ) -> PartitionIndex {

@@ -1,10 +1,9 @@
 //! Settings as text. They are checked against the table of settings, and converted to their types.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::str::FromStr;
 use std::time::Duration;
-
-use types::SortedMap;
 
 use super::{ClientKind, ConfigKey, SettingError, Support};
 
@@ -73,7 +72,7 @@ pub(super) fn is_served_class(key: &str, class: &str) -> bool {
 /// The settings that were given. Others have their defaults.
 pub(super) struct Values {
     kind: ClientKind,
-    given: SortedMap<&'static str, String>,
+    given: BTreeMap<&'static str, String>,
 }
 
 impl Values {
@@ -91,7 +90,7 @@ impl Values {
         own: &[&str],
         settings: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Self, SettingError> {
-        let mut given = SortedMap::new();
+        let mut given = BTreeMap::new();
         for (name, value) in settings {
             let value = value.trim();
             let unknown = || SettingError::Unknown {

@@ -1,6 +1,8 @@
 //! What a member says about records, until it is sent.
 
-use types::{SortedMap, TopicIdPartition};
+use std::collections::BTreeMap;
+
+use types::TopicIdPartition;
 
 /// What the application says about a record.
 ///
@@ -22,7 +24,7 @@ pub(super) const GAP: i8 = 0;
 
 /// The acknowledgements for one broker: of each partition, the last offset and the type of each range, by its first offset.
 #[derive(Debug, Default)]
-pub(crate) struct Acknowledgements(pub(super) SortedMap<TopicIdPartition, SortedMap<i64, (i64, i8)>>);
+pub(crate) struct Acknowledgements(pub(super) BTreeMap<TopicIdPartition, BTreeMap<i64, (i64, i8)>>);
 
 impl Acknowledgements {
     /// A later acknowledgement of a record replaces a renewal.
@@ -31,7 +33,7 @@ impl Acknowledgements {
     }
 
     pub(super) fn renews(&self) -> bool {
-        self.0.values().flat_map(SortedMap::values).any(|(_, kind)| *kind == AcknowledgeType::Renew as i8)
+        self.0.values().flat_map(BTreeMap::values).any(|(_, kind)| *kind == AcknowledgeType::Renew as i8)
     }
 
     /// First offset, last offset and type of each run of equal types.

@@ -1,5 +1,6 @@
 //! The task that keeps a member in its group, and the leaders of its partitions known.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatReques
 use protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use super::config::ShareConsumerConfig;
 use super::machine::heartbeats::{Heartbeats, Subscription, View};
@@ -36,7 +37,7 @@ impl Member {
     ///
     /// # Errors
     /// The group's last refusal, once.
-    pub(super) fn wanted(&self, topics: &Subscription) -> Result<SortedMap<NodeId, Partitions>, ClientError> {
+    pub(super) fn wanted(&self, topics: &Subscription) -> Result<BTreeMap<NodeId, Partitions>, ClientError> {
         let mut refusal = None;
         self.view.send_if_modified(|view| {
             refusal = view.error.take();

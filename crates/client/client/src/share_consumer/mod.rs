@@ -25,12 +25,13 @@ mod member_driver;
 mod records;
 mod session_driver;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use io::TaskSet;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, timeout};
-use types::{NodeId, SortedMap, TopicName, TopicPartition, Uuid};
+use types::{NodeId, TopicName, TopicPartition, Uuid};
 
 use crate::admin::Outcomes;
 use crate::error::ClientError;
@@ -54,7 +55,7 @@ pub struct ShareConsumer {
     subscription: watch::Sender<Subscription>,
     tasks: TaskSet<()>,
     machine: ShareMachine,
-    sessions: SortedMap<NodeId, mpsc::UnboundedSender<Command>>,
+    sessions: BTreeMap<NodeId, mpsc::UnboundedSender<Command>>,
     reporter: mpsc::UnboundedSender<Report>,
     reports: mpsc::UnboundedReceiver<Report>,
 }
@@ -78,7 +79,7 @@ impl ShareConsumer {
         let (mut tasks, running) = (TaskSet::new(), member.clone());
         tasks.spawn(async move { running.run(subscribed).await });
         let machine = ShareMachine::new(member.config.clone());
-        Self { member, subscription, tasks, machine, sessions: SortedMap::new(), reporter, reports }
+        Self { member, subscription, tasks, machine, sessions: BTreeMap::new(), reporter, reports }
     }
 
     /// The settings of this consumer.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use client::consumer::{Consumer, PartitionRecords};
 use topology::StateError;
 use topology::runtime::{Batch, Checkpoint, Restorer, TaskId};
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::source::SourceCopy;
 use super::{Limits, Restored, retention};
@@ -193,7 +193,7 @@ impl StateCopy {
     pub fn finish(mut self) -> Result<Restored, StateError> {
         self.save()?;
         let checkpoints =
-            self.stores.into_iter().map(|(changelog, store)| (changelog, store.applied)).cold_collect();
+            self.stores.into_iter().map(|(changelog, store)| (changelog, store.applied)).collect();
         Ok(Restored { lease: self.lease, freshness: self.freshness, checkpoints })
     }
 

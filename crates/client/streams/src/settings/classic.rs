@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::ColdCollect;
-
 use super::values::{Values, refused};
 use crate::error::StreamsError;
 use crate::rules::assignor::Limits;
@@ -23,7 +21,7 @@ pub(super) fn read(
     // Members learn of a rebalance by their heartbeats, and those that have joined wait for the last one.
     values.rest.entry("heartbeat.interval.ms".into()).or_insert("500".into());
     let listed = values.text("rack.aware.assignment.tags");
-    let listed: BTreeSet<_> = listed.iter().flat_map(|list| list.split(',')).map(str::trim).cold_collect();
+    let listed: BTreeSet<_> = listed.iter().flat_map(|list| list.split(',')).map(str::trim).collect();
     if !listed.into_iter().eq(client_tags.keys().map(String::as_str)) {
         return Err(refused("rack.aware.assignment.tags", "it must list exactly the keys of client.tag.*"));
     }

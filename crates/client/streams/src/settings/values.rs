@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use types::ColdCollect;
-
 use crate::error::StreamsError;
 
 /// Longer times mean "never", and are cut so that they can be added to an instant.
@@ -55,7 +53,7 @@ impl Values {
     /// The keys that begin with `prefix`, without it.
     pub fn prefixed(&mut self, prefix: &str) -> BTreeMap<String, String> {
         let found = self.rest.extract_if(.., |key, _| key.starts_with(prefix));
-        found.map(|(key, value)| (key[prefix.len()..].to_owned(), value)).cold_collect()
+        found.map(|(key, value)| (key[prefix.len()..].to_owned(), value)).collect()
     }
 }
 

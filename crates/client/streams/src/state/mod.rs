@@ -18,7 +18,7 @@ use state_store::Database;
 use tokio::time::Instant;
 use topology::runtime::{Keyspace, TaskId};
 use topology::{Description, StateError};
-use types::{ColdCollect, Mutex, Offset};
+use types::{Mutex, Offset};
 
 use crate::rules::bounded::PartitionOffsets;
 use crate::rules::lifecycle::Role;
@@ -96,7 +96,7 @@ impl States {
             (progress.position > 0 || progress.end.is_some())
                 .then(|| (task, (Offset(progress.position), progress.end.map(Offset))))
         };
-        self.tasks.lock().iter().filter_map(of_task).cold_collect()
+        self.tasks.lock().iter().filter_map(of_task).collect()
     }
 
     /// The tasks of a subtopology that answer queries.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use topology::runtime::StoreDescription;
 use topology::{StateError, Subtopology};
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::Lease;
 
@@ -59,7 +59,7 @@ fn unlogged(part: &Subtopology) -> impl Iterator<Item = &StoreDescription> {
 /// An input that does not continue where the store has ended. An input that nobody has read yet is no gap.
 fn first_gap<'a>(saved: &str, store: &str, starts: &'a [InputStart]) -> Option<&'a InputStart> {
     let own = saved.lines().filter_map(|line| line.strip_prefix(store)?.strip_prefix(' ')?.split_once(' '));
-    let ends: BTreeMap<&str, &str> = own.cold_collect();
+    let ends: BTreeMap<&str, &str> = own.collect();
     starts.iter().find(|start| match ends.get(&*start.partition.topic) {
         Some(end) => end.parse() != Ok(start.offset.0),
         None => start.is_committed,

@@ -4,7 +4,6 @@ use client::ClientError;
 use client::consumer::IsolationLevel;
 use tokio::time::sleep;
 use topology::runtime::has_open_calls;
-use types::ColdCollect;
 
 use crate::cluster;
 use crate::error::{Fault, StreamsError};
@@ -32,7 +31,7 @@ async fn observe(shared: &Shared) -> Result<Observation, ClientError> {
     let rest_before = rest(shared);
     let mut committed = shared.admin.list_group_offsets(shared.application()).await?;
     committed.retain(|_, offset| !has_open_calls(&offset.metadata));
-    let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset)).cold_collect();
+    let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset)).collect();
     let inner = inner_topics(&shared.topology);
     let inner_ends = cluster::ends(&shared.admin, &inner, IsolationLevel::ReadUncommitted).await?;
     Ok(Observation { rest_before, committed, inner_ends, rest_after: rest(shared) })

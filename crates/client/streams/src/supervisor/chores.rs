@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use tokio::time::{MissedTickBehavior, interval};
-use types::ColdCollect;
 
 use crate::error::StreamsError;
 use crate::shared::{Shared, TICK};
@@ -38,8 +37,7 @@ pub(super) async fn purge(shared: &Shared) {
     if committed.is_empty() {
         return;
     }
-    let before =
-        committed.iter().map(|(partition, offset)| (partition.clone(), Some(*offset))).cold_collect();
+    let before = committed.iter().map(|(partition, offset)| (partition.clone(), Some(*offset))).collect();
     let outcomes = shared.admin.delete_records(&before).await;
     if let Err(error) = outcomes.and_then(|outcomes| outcomes.into_values().try_for_each(|it| it.map(drop))) {
         tracing::warn!(%error, "a repartition topic is not purged until after its next commit");

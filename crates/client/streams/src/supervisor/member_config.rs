@@ -3,7 +3,7 @@
 use client::admin::{self, StreamsInternalTopic, TopologyDescription, TopologyNode, TopologyNodeKind};
 use client::group::streams::MemberConfig;
 use topology::{Description, InternalTopic, NodeDescription, Subtopology};
-use types::{ColdCollect, ColdSort, TopicName};
+use types::TopicName;
 
 use crate::settings::Settings;
 use crate::shared::Shared;
@@ -17,7 +17,7 @@ pub(super) fn of(shared: &Shared, process_id: &str, worker: usize, member_id: &s
         let groups = groups.map(|topics| topics.iter().map(ToString::to_string).collect()).collect();
         subtopologies.push((subtopology(part, settings), groups));
     }
-    subtopologies.cold_sort_by_key(|(part, _)| part.id.clone());
+    subtopologies.sort_by_key(|(part, _)| part.id.clone());
     MemberConfig {
         group_id: topology.application.clone(),
         member_id: member_id.to_owned(),
@@ -34,7 +34,7 @@ pub(super) fn of(shared: &Shared, process_id: &str, worker: usize, member_id: &s
 
 fn subtopology(part: &Subtopology, settings: &Settings) -> admin::Subtopology {
     let internal = |mut topics: Vec<&InternalTopic>| {
-        topics.cold_sort_by_key(|topic| topic.name.clone());
+        topics.sort_by_key(|topic| topic.name.clone());
         topics.into_iter().map(|topic| internal_topic(topic, settings)).collect()
     };
     admin::Subtopology {
@@ -63,7 +63,7 @@ pub(super) fn internal_topic(topic: &InternalTopic, settings: &Settings) -> Stre
 
 fn sorted<'a>(topics: impl IntoIterator<Item = &'a TopicName>) -> Vec<String> {
     let mut names: Vec<_> = topics.into_iter().map(ToString::to_string).collect();
-    names.cold_sort();
+    names.sort();
     names
 }
 
@@ -82,9 +82,9 @@ fn description(topology: &Description) -> TopologyDescription {
 
 fn node(node: &NodeDescription) -> TopologyNode {
     let kind = match &node.source_topic {
-        Some(topic) => TopologyNodeKind::Source([topic.to_string()].into_iter().cold_collect()),
+        Some(topic) => TopologyNodeKind::Source([topic.to_string()].into_iter().collect()),
         None if node.is_sink => TopologyNodeKind::Sink(node.sink_topic.as_deref().map(str::to_owned)),
-        None => TopologyNodeKind::Processor(node.stores.iter().cloned().cold_collect()),
+        None => TopologyNodeKind::Processor(node.stores.iter().cloned().collect()),
     };
-    TopologyNode { name: node.name.clone(), kind, successors: node.successors.iter().cloned().cold_collect() }
+    TopologyNode { name: node.name.clone(), kind, successors: node.successors.iter().cloned().collect() }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use client::admin::{Effect, NewTopic};
 use tokio::time::{Instant, timeout};
 use topology::{InternalTopic, Topology};
-use types::{ColdSort, ErrorCode, TopicName};
+use types::{ErrorCode, TopicName};
 
 use super::member_config;
 use crate::error::{Fault, StreamsError};
@@ -89,7 +89,7 @@ pub(super) fn source_topics(topology: &Topology) -> Vec<TopicName> {
 }
 
 pub(super) fn missing_topics(mut names: Vec<TopicName>) -> StreamsError {
-    names.cold_sort();
+    names.sort();
     names.dedup();
     StreamsError::Topics(format!("create the missing topics {}", names.join(", ")))
 }

@@ -7,7 +7,7 @@ use client::ClientError;
 use client::consumer::PartitionRecords;
 use topology::runtime::examine;
 use topology::{Finding, FindingKind, Topology};
-use types::{ColdSort, TopicName};
+use types::TopicName;
 
 use super::Takeover;
 use super::ranges::{RangeReader, Ranges};
@@ -67,7 +67,7 @@ impl Application {
             }
             report.sampled.insert(topic.clone(), tally.records);
         }
-        report.findings.cold_sort_by_key(|finding| (finding.kind, finding.topic.clone()));
+        report.findings.sort_by_key(|finding| (finding.kind, finding.topic.clone()));
         Ok(report)
     }
 }

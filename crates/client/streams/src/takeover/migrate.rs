@@ -6,7 +6,7 @@ use client::ClientError;
 use client::admin::StreamsGroupDetails;
 use client::consumer::IsolationLevel;
 use topology::Finding;
-use types::{ColdSort, ErrorCode, TopicName};
+use types::{ErrorCode, TopicName};
 
 use super::ranges::RangeReader;
 use super::{Takeover, visit};
@@ -151,7 +151,7 @@ async fn check_drained(takeover: &Takeover, topics: &[TopicName]) -> Result<(), 
     if undrained.is_empty() {
         return Ok(());
     }
-    undrained.cold_sort();
+    undrained.sort();
     undrained.dedup();
     Err(StreamsError::Migration(format!(
         "unprocessed records are in {}; run the old topology until they are processed, as `run_to_end` does, or use \

@@ -9,7 +9,7 @@ mod visit;
 use client::admin::Admin;
 use client::{AutoCreate, ClientError};
 use topology::Topology;
-use types::{ColdCollect, PartitionIndex, TopicName, TopicPartition};
+use types::{PartitionIndex, TopicName, TopicPartition};
 
 use crate::application::Application;
 use crate::error::StreamsError;
@@ -54,8 +54,8 @@ async fn take_inventory(admin: &Admin, application: &str) -> Result<Inventory, C
     let (groups, topics) = (admin.list_groups().await?, admin.list_topics().await?);
     Ok(Inventory {
         application: application.to_owned(),
-        topics: topics.into_iter().map(|topic| (topic.name.into(), topic.partitions as i32)).cold_collect(),
+        topics: topics.into_iter().map(|topic| (topic.name.into(), topic.partitions as i32)).collect(),
         groups,
-        offsets: offsets.into_iter().map(|(partition, it)| (partition, it.offset)).cold_collect(),
+        offsets: offsets.into_iter().map(|(partition, it)| (partition, it.offset)).collect(),
     })
 }

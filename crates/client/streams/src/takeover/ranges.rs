@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::ClientError;
 use client::consumer::{Consumer, IsolationLevel, PartitionRecords};
 use tokio::time::timeout;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use crate::settings::Settings;
 
@@ -33,7 +33,7 @@ impl RangeReader {
     pub async fn readable(&self, partitions: &[TopicPartition]) -> Result<Ranges, ClientError> {
         let starts = self.consumer.beginning_offsets(partitions).await?;
         let ends = self.consumer.end_offsets(partitions).await?;
-        Ok(ends.into_iter().filter_map(|(at, end)| Some((at.clone(), *starts.get(&at)?..end))).cold_collect())
+        Ok(ends.into_iter().filter_map(|(at, end)| Some((at.clone(), *starts.get(&at)?..end))).collect())
     }
 
     pub fn begin(&mut self, ranges: Ranges) -> Result<(), ClientError> {

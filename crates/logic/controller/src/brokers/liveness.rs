@@ -8,12 +8,12 @@
 //! A firewall can refuse, too. So a refusal counts only if the port has accepted a connection of this controller before, in
 //! the same epoch of the broker. For this, each controller checks each broker once, active or not.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use config::HostPort;
 use metadata::{BrokerRegistration, ClusterImage};
-use types::{BrokerEpoch, NodeId, SortedMap};
+use types::{BrokerEpoch, NodeId};
 
 /// A process that has lost its connections may take a moment to close its port: how often it is checked during
 /// [`ENDING`].
@@ -66,7 +66,7 @@ pub struct BrokerLiveness {
     /// Without a heartbeat for so long, a broker is checked.
     heartbeat_timeout: Duration,
     is_active: bool,
-    brokers: SortedMap<NodeId, Watched>,
+    brokers: BTreeMap<NodeId, Watched>,
     effects: VecDeque<LivenessEffect>,
 }
 
@@ -102,7 +102,7 @@ impl BrokerLiveness {
             listener,
             heartbeat_timeout: session_timeout / 3,
             is_active: false,
-            brokers: SortedMap::new(),
+            brokers: BTreeMap::new(),
             effects: VecDeque::new(),
         }
     }

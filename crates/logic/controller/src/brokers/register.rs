@@ -1,10 +1,11 @@
 //! BrokerRegistration: a broker starts, or changes its registration.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use metadata::{BrokerRegistration, DirectoryId, Endpoint, MetadataRecord, MetadataVersion, VersionRange};
 use protocol::records::register_broker_record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
-use types::{BrokerEpoch, NodeId, Offset, SortedMap, SortedSet, Uuid};
+use types::{BrokerEpoch, NodeId, Offset, Uuid};
 
 use crate::partitions::BrokerEvent;
 use crate::{Controller, ControllerError, Decision};
@@ -19,9 +20,9 @@ pub struct NewBroker {
     /// Drawn at random at each start.
     pub incarnation_id: Uuid,
     /// Endpoints by the names of their listeners.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Levels that it supports.
-    pub features: SortedMap<String, VersionRange>,
+    pub features: BTreeMap<String, VersionRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
     /// The ids of its log directories that are online.
@@ -133,7 +134,7 @@ impl Controller {
         if new.directories.iter().any(|directory| DirectoryId::is_reserved(*directory)) {
             return Err(invalid("a log directory has a reserved id".to_owned()));
         }
-        let distinct: SortedSet<_> = new.directories.iter().collect();
+        let distinct: BTreeSet<_> = new.directories.iter().collect();
         if distinct.len() != new.directories.len() {
             return Err(invalid("two log directories have one id".to_owned()));
         }

@@ -1,9 +1,10 @@
 //! The last heartbeats of brokers and their positions in the log: state of the controller that is not in the log.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use metadata::{MetadataImage, MetadataRecord};
-use types::{BrokerEpoch, NodeId, Offset, PartitionIndex, SortedMap, SortedSet};
+use types::{BrokerEpoch, NodeId, Offset, PartitionIndex};
 
 /// The leader field of a partition change that leaves the leader as it is.
 const NO_LEADER_CHANGE: i32 = -2;
@@ -36,13 +37,13 @@ impl LastHeartbeat {
 /// Sessions by broker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerSessions {
-    contacts: SortedMap<NodeId, LastHeartbeat>,
+    contacts: BTreeMap<NodeId, LastHeartbeat>,
     /// How far each broker has read the metadata log.
-    metadata_offsets: SortedMap<NodeId, Offset>,
+    metadata_offsets: BTreeMap<NodeId, Offset>,
     /// For brokers in controlled shutdown: the last record that took a leadership from them.
-    handed_over_at: SortedMap<NodeId, Offset>,
+    handed_over_at: BTreeMap<NodeId, Offset>,
     /// Brokers whose last process is known to be dead, even if their sessions have not ended.
-    dead: SortedSet<NodeId>,
+    dead: BTreeSet<NodeId>,
 }
 
 impl BrokerSessions {

@@ -1,8 +1,9 @@
 //! The checks of dynamic broker settings.
 
+use std::collections::BTreeMap;
+
 use config::{BrokerLayers, CORDONED_LOG_DIRS, GroupLayers};
 use metadata::ConfigResource;
-use types::SortedMap;
 
 use super::incremental_alter::{MIN_INSYNC_REPLICAS, invalid_request};
 use super::{ConfigChange, ConfigOperation};
@@ -25,7 +26,7 @@ impl Controller {
         &self,
         resource: &ConfigResource,
         changes: &[ConfigChange],
-        after: &SortedMap<String, String>,
+        after: &BTreeMap<String, String>,
     ) -> Result<(), ControllerError> {
         let of_all = resource.name.is_empty();
         let before = self.broker_layers(resource);
@@ -63,7 +64,7 @@ impl Controller {
     }
 
     /// With eligible leader replicas all brokers must agree on the minimum.
-    fn check_min_isr(&self, of_all: bool, after: &SortedMap<String, String>) -> Result<(), ControllerError> {
+    fn check_min_isr(&self, of_all: bool, after: &BTreeMap<String, String>) -> Result<(), ControllerError> {
         let forbidden = match of_all {
             true if after.contains_key(MIN_INSYNC_REPLICAS) => return Ok(()),
             true => "with eligible leader replicas, the cluster must keep a min.insync.replicas",

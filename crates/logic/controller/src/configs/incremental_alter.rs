@@ -4,12 +4,14 @@
 //! are checked against every key of theirs and the rules between keys, brokers in [`super::broker_settings`]. A change
 //! of `min.insync.replicas` also removes the eligible leader replicas, which depend on the old value (KIP-966).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use config::{ClientMetricsKey, ConfigChange, ConfigOperation, GroupKey, NodeKey, TopicKey, TopicOverrides};
 use metadata::{ConfigResource, ConfigResourceType, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::clear_elr_record::ClearElrRecord;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{NodeId, SortedMap, SortedSet};
+use types::NodeId;
 
 use crate::batch_records::BatchRecords;
 use crate::topics::name_rules::check_name;
@@ -57,7 +59,7 @@ impl Controller {
         resource_of: impl Fn(&T) -> &ConfigResource,
         alter: impl Fn(&T) -> Result<Vec<ConfigRecord>, ControllerError>,
     ) -> Result<Decision<AlterOutcome>, ControllerError> {
-        let mut counts: SortedMap<&ConfigResource, usize> = SortedMap::new();
+        let mut counts: BTreeMap<&ConfigResource, usize> = BTreeMap::new();
         asked.iter().for_each(|it| *counts.entry(resource_of(it)).or_default() += 1);
         let mut records = BatchRecords::default();
         let mut minimums = Vec::new();
@@ -93,7 +95,7 @@ impl Controller {
         }
         let cleared: Vec<ClearElrRecord> = altered.iter().filter_map(forgets_eligible).collect();
         let topics = &self.image().topics;
-        let names = SortedSet::from_iter(cleared.iter().map(|record| record.topic_name.as_str()));
+        let names = BTreeSet::from_iter(cleared.iter().map(|record| record.topic_name.as_str()));
         // The empty name means all topics.
         let kept: Vec<MetadataRecord> = if names.contains("") {
             topics.iter().flat_map(|topic| kept_eligible(topic)).collect()
@@ -219,7 +221,7 @@ fn is_taken(resource: &ConfigResource, name: &str, value: &str) -> bool {
 }
 
 fn check_changes(changes: &[ConfigChange]) -> Result<(), ControllerError> {
-    let names: SortedSet<_> = changes.iter().map(|change| &change.name).collect();
+    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).collect();
     if names.len() != changes.len() {
         return Err(invalid_request("a key is changed more than once"));
     }
@@ -251,11 +253,11 @@ fn changed_value(
     let old = old.unwrap_or(default);
     let mut entries: Vec<&str> = old.split(',').filter(|entry| !entry.is_empty()).collect();
     if operation == ConfigOperation::Append {
-        let mut known: SortedSet<&str> = entries.iter().copied().collect();
+        let mut known: BTreeSet<&str> = entries.iter().copied().collect();
         entries.extend(value.split(',').filter(|entry| known.insert(entry)));
     } else {
         // An entry that exists twice is removed as often as it occurs in the request.
-        let mut named = SortedMap::<&str, usize>::new();
+        let mut named = BTreeMap::<&str, usize>::new();
         value.split(',').for_each(|entry| *named.entry(entry).or_default() += 1);
         entries.retain(|entry| match named.get_mut(entry) {
             Some(left @ 1..) => {
@@ -281,7 +283,7 @@ fn list_default(resource: &ConfigResource, name: &str) -> Option<&'static str> {
 }
 
 /// Refuses values that are too long for the log.
-pub(crate) fn check_value_sizes(settings: &SortedMap<String, String>) -> Result<(), ControllerError> {
+pub(crate) fn check_value_sizes(settings: &BTreeMap<String, String>) -> Result<(), ControllerError> {
     let too_long = |value: &&String| value.len() > VALUE_LENGTH_MAX;
     if settings.values().any(|value| too_long(&value)) {
         let reason = format!("a value is longer than {VALUE_LENGTH_MAX} bytes");

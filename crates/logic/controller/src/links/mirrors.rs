@@ -1,5 +1,7 @@
 //! Topics become mirrors, get the partitions and settings of their sources, and keep their leader epochs above those of the sources.
 
+use std::collections::BTreeMap;
+
 use config::StorageMode;
 use linking::{PARTITIONS_MAX, epochs, topic_settings};
 use metadata::{ConfigResource, ConfigResourceType, MetadataRecord, PartitionImage, TopicImage};
@@ -8,7 +10,7 @@ use protocol::private_messages::link_change::{ChangedTopic, LinkChange};
 use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::mirror_record::{MirrorRecord, StopPoint};
 use protocol::records::config_record::ConfigRecord;
-use types::{LeaderEpoch, PartitionIndex, SortedMap};
+use types::{LeaderEpoch, PartitionIndex};
 
 use super::{Records, check_mirroring, invalid, mirror_in};
 use crate::topics::create::NewTopic;
@@ -63,7 +65,7 @@ impl Controller {
         &self,
         link: &LinkRecord,
         source: &ChangedTopic,
-        mut settings: SortedMap<String, String>,
+        mut settings: BTreeMap<String, String>,
         now_ms: i64,
         random: Random<'_>,
     ) -> Records {
@@ -178,7 +180,7 @@ impl Controller {
         states: &[LinkState],
     ) -> Vec<(&'a ChangedTopic, &'a TopicImage, &'a MirrorRecord)> {
         let image = self.image();
-        let once: SortedMap<_, _> = change.topics.iter().map(|it| (it.id, it)).collect();
+        let once: BTreeMap<_, _> = change.topics.iter().map(|it| (it.id, it)).collect();
         let found = once.into_values().filter_map(|named| {
             let mirror = image.links.mirror(named.id).filter(|it| it.link_id == change.link_id)?;
             let topic =

@@ -13,13 +13,14 @@ mod links_test;
 mod mirrors;
 mod stops;
 
+use std::collections::BTreeSet;
+
 use metadata::{LINKING_FEATURE, MetadataRecord, acl_of_record, decode_record};
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::private_messages::link_change::LinkChange;
 use protocol::private_messages::link_record::{LinkRecord, LinkSetting};
 use protocol::private_messages::mirror_record::MirrorRecord;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
-use types::SortedSet;
 
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision, Random};
@@ -85,7 +86,7 @@ impl Controller {
             },
         };
         let adopted = change.adopted_acls.iter().filter(|id| self.image().acls.contains(**id));
-        link.acls = SortedSet::from_iter(link.acls.iter().chain(adopted).copied()).into_iter().collect();
+        link.acls = BTreeSet::from_iter(link.acls.iter().chain(adopted).copied()).into_iter().collect();
         // Producers that start here before the promotion need their own ids too.
         let jump = known.is_none().then(|| self.jump_producer_ids(0, random));
         Ok(std::iter::once(link.into()).chain(jump).collect())

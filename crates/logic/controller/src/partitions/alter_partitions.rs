@@ -4,8 +4,10 @@
 //! causes a refusal, so that two changes never overwrite each other. A replica joins only with the incarnation that the
 //! leader has seen fetching (KIP-903). A reassignment is complete as soon as its new replicas are in sync.
 
+use std::collections::BTreeSet;
+
 use metadata::{LeaderRecoveryState, MetadataRecord, PartitionImage};
-use types::{BrokerEpoch, LeaderEpoch, NodeId, PartitionIndex, SortedSet, Uuid};
+use types::{BrokerEpoch, LeaderEpoch, NodeId, PartitionIndex, Uuid};
 
 use crate::{Controller, ControllerError, Decision};
 
@@ -64,7 +66,7 @@ impl Controller {
         alterations: &[PartitionAlteration],
     ) -> Result<Decision<AlterPartitionsOutcome>, ControllerError> {
         self.check_broker_epoch(broker, broker_epoch)?;
-        let (mut records, mut changed) = (Vec::new(), SortedSet::new());
+        let (mut records, mut changed) = (Vec::new(), BTreeSet::new());
         let mut alter = |asked: &PartitionAlteration| {
             let key = (asked.topic_id, asked.partition);
             if changed.contains(&key) {
@@ -165,7 +167,7 @@ fn check_isr(
     partition: &PartitionImage,
     asked: &PartitionAlteration,
 ) -> Result<(), ControllerError> {
-    let distinct: SortedSet<_> = asked.isr.iter().map(|replica| replica.broker).collect();
+    let distinct: BTreeSet<_> = asked.isr.iter().map(|replica| replica.broker).collect();
     if distinct.len() != asked.isr.len() || !distinct.iter().all(|it| partition.replicas.contains(it)) {
         return Err(invalid("the ISR repeats a broker or has one without a replica".to_owned()));
     }

@@ -3,8 +3,10 @@
 //! A broker with several directories chooses one for each new replica, which the controller only knows after the
 //! report: until then, the replica is considered online.
 
+use std::collections::BTreeSet;
+
 use metadata::{DirectoryId, MetadataRecord};
-use types::{BrokerEpoch, NodeId, PartitionIndex, SortedSet, Uuid};
+use types::{BrokerEpoch, NodeId, PartitionIndex, Uuid};
 
 use super::{BrokerEvent, Election};
 use crate::{Controller, ControllerError, Decision};
@@ -37,7 +39,7 @@ impl Controller {
             return Err(ControllerError::Unsupported { reason });
         }
         self.check_broker_epoch(broker, epoch)?;
-        let (mut records, mut offline) = (Vec::new(), SortedSet::new());
+        let (mut records, mut offline) = (Vec::new(), BTreeSet::new());
         let registration = self.image().cluster.broker(broker);
         let assign = |assignment: &DirectoryAssignment| {
             records.extend(self.assign_directory(broker, assignment)?);

@@ -6,7 +6,7 @@
 
 use metadata::{LeaderRecoveryState, MetadataVersion, PartitionImage};
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{ColdSort, NodeId, PartitionIndex, Uuid};
+use types::{NodeId, PartitionIndex, Uuid};
 
 /// The kind of election, and whether it may lose records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,7 +149,7 @@ impl<'a> PartitionChange<'a> {
         candidates.retain(|member| {
             !self.isr.contains(member) && Some(*member) != self.lost_its_tail && !is_added(member)
         });
-        candidates.cold_sort();
+        candidates.sort();
         self.eligible = candidates;
     }
 

@@ -8,21 +8,23 @@
 //! when the leader shows that it has applied that record, by AlterPartition, which it sends at once, or by a heartbeat. A broker of Apache
 //! Kafka does not wait, and confirms only with its next heartbeat.
 
+use std::collections::BTreeMap;
+
 use metadata::{MetadataImage, MetadataRecord, PartitionImage};
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{NodeId, Offset, PartitionIndex, SortedMap, TopicIdPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicIdPartition};
 
 /// The partitions that have both a leader and stand-ins.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Departures {
     /// The offset that the leader has to reach.
-    unconfirmed: SortedMap<TopicIdPartition, Offset>,
+    unconfirmed: BTreeMap<TopicIdPartition, Offset>,
 }
 
 impl Departures {
     /// Those of an image that was loaded.
     pub(crate) fn of(image: &MetadataImage) -> Self {
-        let mut unconfirmed = SortedMap::new();
+        let mut unconfirmed = BTreeMap::new();
         for topic in image.topics.iter() {
             for (index, _) in topic.partitions.iter().filter(|(_, it)| confirmer(it).is_some()) {
                 unconfirmed.insert(

@@ -1,10 +1,11 @@
 //! ElectLeaders: a client requests elections (KIP-183, KIP-460).
 
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use metadata::{MetadataRecord, TopicImage};
-use types::{PartitionIndex, SortedMap};
+use types::PartitionIndex;
 
 use super::Election;
 use super::changed::TopicRules;
@@ -44,7 +45,7 @@ impl Controller {
         topics: Option<&[TopicPartitions]>,
     ) -> Decision<ElectionOutcome> {
         // By partition, because the request may contain one twice.
-        let mut records = SortedMap::new();
+        let mut records = BTreeMap::new();
         let mut elect = |topic: &TopicImage, partitions: &[PartitionIndex]| -> Vec<_> {
             let rules = LazyCell::new(|| self.topic_rules(topic));
             let elected = partitions.iter().map(|index| {

@@ -2,8 +2,10 @@
 //!
 //! The new replicas are added before the old ones are removed: a partition has both until the new ones are in sync.
 
+use std::collections::BTreeSet;
+
 use metadata::{MetadataRecord, PartitionImage, TopicImage};
-use types::{ColdSort, NodeId, PartitionIndex, SortedSet};
+use types::{NodeId, PartitionIndex};
 
 use super::Election;
 use crate::batch_records::BatchRecords;
@@ -29,7 +31,7 @@ impl Controller {
         reassignments: &[Reassignment],
         may_change_factor: bool,
     ) -> Decision<Vec<Result<(), ControllerError>>> {
-        let (mut records, mut seen, mut results) = (BatchRecords::default(), SortedSet::new(), Vec::new());
+        let (mut records, mut seen, mut results) = (BatchRecords::default(), BTreeSet::new(), Vec::new());
         for asked in reassignments {
             let result = match self.reassign(asked, may_change_factor) {
                 // Two changes of one partition, each based on the current state, would conflict.
@@ -110,7 +112,7 @@ impl Controller {
     ) -> Option<MetadataRecord> {
         let without = |these: &[NodeId], those: &[NodeId]| {
             let mut rest: Vec<_> = these.iter().copied().filter(|node| !those.contains(node)).collect();
-            rest.cold_sort();
+            rest.sort();
             rest
         };
         let removing = without(&partition.replicas, target);

@@ -1,6 +1,6 @@
 //! Rules for manually assigned replicas.
 
-use types::{ColdSort, NodeId};
+use types::NodeId;
 
 use crate::Controller;
 use crate::error::AssignmentError;
@@ -16,7 +16,7 @@ impl Controller {
             return Err(AssignmentError::NoReplicas);
         }
         let mut sorted = replicas.to_vec();
-        sorted.cold_sort();
+        sorted.sort();
         for (index, id) in sorted.iter().enumerate() {
             let broker =
                 self.image().cluster.broker(*id).ok_or(AssignmentError::UnknownBroker { id: *id })?;

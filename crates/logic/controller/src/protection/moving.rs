@@ -2,14 +2,16 @@
 //!
 //! Otherwise a cluster that shrinks from five brokers to three has partitions with one replica, which take no `acks=all`.
 
+use std::collections::BTreeMap;
+
 use balance::placement::UsableBroker;
 use metadata::{MetadataRecord, PartitionImage};
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::Controller;
 
 /// The brokers that may get replicas, and how many each has.
-type Load = SortedMap<NodeId, usize>;
+type Load = BTreeMap<NodeId, usize>;
 
 impl Controller {
     /// Reassigns the replicas of brokers that are not registered any more. Partitions without a leader stay as they are: their only records

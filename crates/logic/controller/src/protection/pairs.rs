@@ -1,10 +1,11 @@
 //! Topics with two replicas in a cluster that has grown: with the cluster's `min.insync.replicas`, they could not be written to after the
 //! failure of one broker. They get one of their own, unless somebody has chosen it, and lose it with the third replica.
 
+use std::collections::BTreeSet;
+
 use config::TopicOverrides;
 use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::config_record::ConfigRecord;
-use types::SortedSet;
 
 use super::{MINIMUM, setting};
 use crate::Controller;
@@ -37,7 +38,7 @@ impl Controller {
             }
             _ => None,
         });
-        let reassigned: SortedSet<_> = reassigned.collect();
+        let reassigned: BTreeSet<_> = reassigned.collect();
         if reassigned.is_empty() || !self.has_raised_minimum() {
             return Vec::new();
         }

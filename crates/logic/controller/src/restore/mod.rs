@@ -5,11 +5,13 @@
 
 mod settings;
 
+use std::collections::BTreeSet;
+
 use backup::{RestoredSettings, restore_of};
 use metadata::{ConfigResourceType, MetadataImage, MetadataRecord, STORAGE_FEATURES, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{LeaderEpoch, SortedSet, Uuid};
+use types::{LeaderEpoch, Uuid};
 
 use crate::client_quotas::{QuotaAlteration, QuotaChange};
 use crate::configs::ConfigChange;
@@ -128,7 +130,7 @@ impl Controller {
     ) -> Result<Decision<Vec<String>>, ControllerError> {
         let (mut source, mut features, mut records, mut refusals) =
             (MetadataImage::default(), Vec::new(), Vec::new(), Vec::new());
-        let users: SortedSet<&str> = self.image().scram.users().map(|(_, name)| name).collect();
+        let users: BTreeSet<&str> = self.image().scram.users().map(|(_, name)| name).collect();
         for record in wanted {
             match record {
                 MetadataRecord::FeatureLevel(it) if STORAGE_FEATURES.contains(&&*it.name) => {
@@ -172,7 +174,7 @@ impl Controller {
             for (key, value) in quotas {
                 let changes = vec![QuotaChange { key: key.clone(), value: Some(*value) }];
                 let alteration = QuotaAlteration { entity: entity.clone(), changes };
-                let altered = self.decide_alter_client_quotas(&[alteration], &SortedSet::new(), false)?;
+                let altered = self.decide_alter_client_quotas(&[alteration], &BTreeSet::new(), false)?;
                 let errors = altered.response.into_iter().filter_map(|(_, outcome)| outcome.err());
                 refusals.extend(errors.map(|error| format!("the quota {key} of {entity:?}: {error}")));
                 records.extend(altered.records);

@@ -1,8 +1,9 @@
 //! Restores the settings of a resource so that a refused one drops no other.
 
+use std::collections::BTreeMap;
+
 use config::SET_BY_CONTROLLER;
 use metadata::{ConfigResource, MetadataRecord};
-use types::SortedMap;
 
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
 use crate::configs::{ConfigChange, ConfigOperation, ResourceChanges};
@@ -19,7 +20,7 @@ impl Controller {
     pub(super) fn restore_settings(
         &self,
         resource: &ConfigResource,
-        settings: &SortedMap<String, String>,
+        settings: &BTreeMap<String, String>,
         refusals: &mut Vec<String>,
     ) -> Result<Vec<MetadataRecord>, ControllerError> {
         let (present, is_of_cluster) =
@@ -43,8 +44,8 @@ impl Controller {
     }
 
     /// Whether the cluster with the settings `source` has set this one itself, for its own number of brokers ([`crate::protection`]).
-    fn follows_from_size(&self, name: &str, source: &SortedMap<String, String>) -> bool {
-        let has_grown = |settings: &SortedMap<String, String>| settings.contains_key(SET_BY_CONTROLLER);
+    fn follows_from_size(&self, name: &str, source: &BTreeMap<String, String>) -> bool {
+        let has_grown = |settings: &BTreeMap<String, String>| settings.contains_key(SET_BY_CONTROLLER);
         match (name, source[name].as_str()) {
             (SET_BY_CONTROLLER, _) => true,
             (MIN_INSYNC_REPLICAS, "1") => {

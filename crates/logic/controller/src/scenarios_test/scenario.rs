@@ -1,12 +1,13 @@
 //! The commands of the scenarios. `conformance/java/ControllerScenarios.java` has the same ones.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use metadata::{
     ConfigResource, LeaderRecoveryState, MetadataImage, MetadataRecord, MetadataVersion, VersionRange,
 };
 use protocol::records::feature_level_record::FeatureLevelRecord;
-use types::{BrokerEpoch, LeaderEpoch, NodeId, PartitionIndex, SortedMap, Uuid};
+use types::{BrokerEpoch, LeaderEpoch, NodeId, PartitionIndex, Uuid};
 
 use super::texts;
 use crate::brokers::heartbeat::Heartbeat;
@@ -23,7 +24,7 @@ use crate::{ControllerError, Decision};
 /// One scenario.
 pub(super) struct Scenario {
     /// Levels of features, by name.
-    levels: SortedMap<String, i16>,
+    levels: BTreeMap<String, i16>,
     cluster: Option<Cluster>,
     incarnations: u64,
     /// The random number that was drawn last.
@@ -42,7 +43,7 @@ impl Default for Scenario {
 /// The arguments of a command: names, and keys with values.
 struct Arguments<'a> {
     names: Vec<&'a str>,
-    options: SortedMap<&'a str, &'a str>,
+    options: BTreeMap<&'a str, &'a str>,
 }
 
 impl<'a> Arguments<'a> {
@@ -89,7 +90,7 @@ impl Scenario {
                 for name in &words.names {
                     let words = Arguments { names: vec![name], options: words.options.clone() };
                     self.register(&words);
-                    self.heartbeat(&Arguments { options: SortedMap::new(), ..words });
+                    self.heartbeat(&Arguments { options: BTreeMap::new(), ..words });
                 }
             }
             "register" => self.register(&words),

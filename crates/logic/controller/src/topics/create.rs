@@ -3,13 +3,15 @@
 //! Each topic succeeds or fails by itself; the records of the successful ones are one batch. A topic's settings are
 //! between its TopicRecord and its PartitionRecords, so that every reader of the partitions already has the settings.
 
+use std::collections::BTreeMap;
+
 use balance::chosen::with_chosen_factor;
 use balance::placement::{PlacementError, place};
 use config::{ConfigEntry, TopicOverrides};
 use metadata::{ConfigResource, MetadataRecord, PartitionImage};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::topic_record::TopicRecord;
-use types::{NodeId, PartitionIndex, SortedMap, Uuid};
+use types::{NodeId, PartitionIndex, Uuid};
 
 use super::name_rules::{CLUSTER_METADATA_TOPIC, check_name};
 use super::partition_budget::PartitionBudget;
@@ -180,7 +182,7 @@ impl Controller {
     }
 
     fn check_topic_configs(&self, topic: &NewTopic) -> Result<TopicOverrides, ControllerError> {
-        let mut overrides = SortedMap::new();
+        let mut overrides = BTreeMap::new();
         let mut null = Vec::new();
         for (key, value) in &topic.configs {
             match value {
@@ -215,7 +217,7 @@ impl Controller {
         &self,
         assignments: &[(PartitionIndex, Vec<NodeId>)],
     ) -> Result<Vec<PartitionImage>, AssignmentError> {
-        let mut partitions = SortedMap::new();
+        let mut partitions = BTreeMap::new();
         let mut count = None;
         for (index, replicas) in assignments {
             let partition = index.0;

@@ -1,7 +1,9 @@
 //! DeleteTopics: topics by name or by id.
 
+use std::collections::BTreeMap;
+
 use protocol::records::remove_topic_record::RemoveTopicRecord;
-use types::{SortedMap, TopicName, Uuid};
+use types::{TopicName, Uuid};
 
 use super::counts;
 use crate::batch_records::BatchRecords;
@@ -53,7 +55,7 @@ impl Controller {
         let mut outcomes = Vec::with_capacity(topics.len());
         let (names, ids) = split(topics, &mut outcomes);
         // Ids first: if a name refers to the same topic, the name is the duplicate.
-        let mut deleted: SortedMap<Uuid, TopicName> = SortedMap::new();
+        let mut deleted: BTreeMap<Uuid, TopicName> = BTreeMap::new();
         for id in ids {
             self.take_id(id, access, &mut deleted, &mut outcomes);
         }
@@ -76,7 +78,7 @@ impl Controller {
         &self,
         id: Uuid,
         access: &dyn Fn(&str) -> DeleteAccess,
-        deleted: &mut SortedMap<Uuid, TopicName>,
+        deleted: &mut BTreeMap<Uuid, TopicName>,
         outcomes: &mut Vec<DeleteOutcome>,
     ) {
         let mut refuse = |name, error| outcomes.push(DeleteOutcome { name, id, result: Err(error) });
@@ -98,7 +100,7 @@ impl Controller {
         &self,
         name: &str,
         access: &dyn Fn(&str) -> DeleteAccess,
-        deleted: &mut SortedMap<Uuid, TopicName>,
+        deleted: &mut BTreeMap<Uuid, TopicName>,
         outcomes: &mut Vec<DeleteOutcome>,
     ) {
         let mut refuse =

@@ -9,14 +9,14 @@ mod storage_modes;
 mod tiered;
 mod validated;
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 /// Maximum number of partitions that one request may create.
 pub const PARTITIONS_PER_REQUEST_MAX: u64 = 10_000;
 
 /// How often each item occurs.
-fn counts<'a, T: Ord + 'a>(items: impl Iterator<Item = &'a T>) -> SortedMap<&'a T, usize> {
-    let mut counts = SortedMap::new();
+fn counts<'a, T: Ord + 'a>(items: impl Iterator<Item = &'a T>) -> BTreeMap<&'a T, usize> {
+    let mut counts = BTreeMap::new();
     for item in items {
         *counts.entry(item).or_default() += 1;
     }

@@ -3,7 +3,7 @@
 //!
 //! The parser goes through the text once and keeps a stack of open groups, so that no text makes it recurse.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::char_set::{CharSet, ascii_range};
 use super::{Alphabet, PatternError, unicode_classes};
@@ -40,7 +40,7 @@ struct Parser<'a> {
     alphabet: Alphabet,
     flags: Flags,
     groups: Vec<Group>,
-    names: SortedSet<&'a str>,
+    names: BTreeSet<&'a str>,
     atom: Option<Atom>,
     written: String,
 }
@@ -52,7 +52,7 @@ pub(super) fn translate(pattern: &str, alphabet: Alphabet) -> Result<String, Pat
         alphabet,
         flags: Flags::default(),
         groups: Vec::new(),
-        names: SortedSet::new(),
+        names: BTreeSet::new(),
         atom: None,
         written: String::new(),
     };

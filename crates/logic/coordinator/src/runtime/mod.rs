@@ -30,9 +30,9 @@ mod timeout;
 mod transaction;
 mod unloaded;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedSet};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use crate::{CoordinatorRecord, Now, Shard, Step, Token};
 
@@ -94,7 +94,7 @@ pub struct Runtime<S: Shard> {
     /// Loads that have failed since the last success.
     load_failures: u32,
     /// Requests that the shard has not answered.
-    parked: SortedSet<Token>,
+    parked: BTreeSet<Token>,
     /// The step whose records are being appended.
     appending: Option<Appending<S::Reply>>,
     /// Replies that wait for the high watermark, in the order of their offsets.
@@ -149,7 +149,7 @@ impl<S: Shard> Runtime<S> {
             leader_epoch: LeaderEpoch::NONE,
             loads: LoadNumber::default(),
             load_failures: 0,
-            parked: SortedSet::new(),
+            parked: BTreeSet::new(),
             appending: None,
             held: VecDeque::new(),
             appended: Offset(0),

@@ -3,8 +3,10 @@
 //! Invariants: every token is replied to once unless it was forgotten; an acknowledged addition is in every later state
 //! that is loaded; a reply never contains an uncommitted sum.
 
+use std::collections::BTreeMap;
+
 use io::Entropy;
-use types::{LeaderEpoch, Offset, SortedMap};
+use types::{LeaderEpoch, Offset};
 
 use super::fixture::{SumRequest, SumShard, at, record};
 use super::{Append, AppendFailure, Effect, FailedAppend, LoadNumber, Runtime};
@@ -19,7 +21,7 @@ struct Run {
     is_leader: bool,
     loads: Vec<LoadNumber>,
     /// Requests without a reply.
-    open: SortedMap<Token, SumRequest>,
+    open: BTreeMap<Token, SumRequest>,
     /// Tokens whose reply must not be sent any more.
     closed: Vec<Token>,
     /// Additions that were acknowledged.
@@ -38,7 +40,7 @@ impl Run {
             committed: 0,
             is_leader: false,
             loads: Vec::new(),
-            open: SortedMap::new(),
+            open: BTreeMap::new(),
             closed: Vec::new(),
             acknowledged: 0,
             uptime_ms: 0,

@@ -1,8 +1,7 @@
 //! Reads the structure of a pattern: nested fields, lists and `$or`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::operators::{self, NAMES};
 use super::{Branch, Field, Test};
@@ -13,10 +12,10 @@ const CHARACTERS_MAX: usize = 4096;
 const BRANCHES_MAX: usize = 1000;
 
 /// As in EventBridge, the last list for a path counts.
-type Branches = Vec<SortedMap<Arc<str>, Arc<Field>>>;
+type Branches = Vec<BTreeMap<Arc<str>, Arc<Field>>>;
 
 pub(super) fn parse(text: &str) -> Read<Vec<Branch>> {
-    let (mut reader, mut branches) = (Reader::new(text), vec![SortedMap::new()]);
+    let (mut reader, mut branches) = (Reader::new(text), vec![BTreeMap::new()]);
     if compact(text).nth(CHARACTERS_MAX).is_some() {
         return Err(reader.error("a pattern has at most 4,096 characters"));
     }

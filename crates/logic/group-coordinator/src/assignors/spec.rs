@@ -1,11 +1,12 @@
 //! The input of an assignor: members, their subscriptions and current targets, and the existing topics.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::{HashMap, HashSet};
 use types::java_order::{HashOrder, hash_of_text};
-use types::{SortedMap, TopicName, Uuid};
+use types::{TopicName, Uuid};
 
 use super::Assignment;
 
@@ -16,9 +17,9 @@ pub struct GroupSpec {
     pub members: Vec<MemberSpec>,
     /// The topics that the patterns of subscriptions (KIP-848's regular expressions) matched last, in the order of the
     /// record. A pattern that is missing has not been resolved yet and matches nothing.
-    pub patterns: SortedMap<Arc<str>, Vec<TopicName>>,
+    pub patterns: BTreeMap<Arc<str>, Vec<TopicName>>,
     /// The topics that exist; others are ignored.
-    pub topics: SortedMap<TopicName, TopicSpec>,
+    pub topics: BTreeMap<TopicName, TopicSpec>,
 }
 
 /// A topic that exists.

@@ -1,7 +1,9 @@
 //! The state of one classic group: its members, their parked requests, and what they have in common.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::{CoordinatorRecord, Token};
-use types::{SortedMap, SortedSet, TopicName};
+use types::TopicName;
 
 use super::member::{Member, MemberMetadata};
 use super::rebalance::InitialDelay;
@@ -49,19 +51,19 @@ pub struct ClassicGroup {
     pub(super) generation: i32,
     pub(super) leader: Option<MemberId>,
     /// Boxed: the first node of a map reserves space for eleven, and most groups have one.
-    pub(super) members: SortedMap<MemberId, Box<Member>>,
+    pub(super) members: BTreeMap<MemberId, Box<Member>>,
     /// By `group.instance.id`.
-    pub(super) static_members: SortedMap<String, MemberId>,
+    pub(super) static_members: BTreeMap<String, MemberId>,
     /// Clients that received a member id and must join with it before their alarm expires.
-    pub(super) pending_joins: SortedMap<MemberId, Alarm>,
+    pub(super) pending_joins: BTreeMap<MemberId, Alarm>,
     /// Members that joined the generation and have not sent SyncGroup.
-    pub(super) pending_syncs: SortedSet<MemberId>,
+    pub(super) pending_syncs: BTreeSet<MemberId>,
     /// How many members have a JoinGroup parked.
     pub(super) awaiting_join: usize,
     /// How many members support each protocol.
-    pub(super) supporters: SortedMap<String, usize>,
+    pub(super) supporters: BTreeMap<String, usize>,
     /// Topics to which consumers subscribe; `None` if not known.
-    pub(super) subscribed_topics: Option<SortedSet<TopicName>>,
+    pub(super) subscribed_topics: Option<BTreeSet<TopicName>>,
     /// The first rebalance after the group was empty.
     pub(super) initial_delay: Option<InitialDelay>,
     pub(super) join_alarm: Alarm,
@@ -79,12 +81,12 @@ impl ClassicGroup {
             protocol_name: None,
             generation: 0,
             leader: None,
-            members: SortedMap::new(),
-            static_members: SortedMap::new(),
-            pending_joins: SortedMap::new(),
-            pending_syncs: SortedSet::new(),
+            members: BTreeMap::new(),
+            static_members: BTreeMap::new(),
+            pending_joins: BTreeMap::new(),
+            pending_syncs: BTreeSet::new(),
             awaiting_join: 0,
-            supporters: SortedMap::new(),
+            supporters: BTreeMap::new(),
             subscribed_topics: None,
             initial_delay: None,
             join_alarm: Alarm::default(),
@@ -241,7 +243,7 @@ impl ClassicGroup {
 
     /// The protocol that most members prefer, among those that all support; if several are equal, the first by name.
     pub(super) fn select_protocol(&self) -> Option<String> {
-        let mut votes = SortedMap::<&str, usize>::new();
+        let mut votes = BTreeMap::<&str, usize>::new();
         for member in self.members() {
             if let Some(name) = member.vote(&self.supporters, self.members.len()) {
                 *votes.entry(name).or_default() += 1;
@@ -298,7 +300,7 @@ impl ClassicGroup {
 }
 
 /// Counts one more member with these protocols.
-fn count(supporters: &mut SortedMap<String, usize>, protocols: &[Protocol]) {
+fn count(supporters: &mut BTreeMap<String, usize>, protocols: &[Protocol]) {
     for name in Protocol::names(protocols) {
         match supporters.get_mut(name) {
             Some(count) => *count += 1,
@@ -310,7 +312,7 @@ fn count(supporters: &mut SortedMap<String, usize>, protocols: &[Protocol]) {
 }
 
 /// Counts one member fewer with these protocols.
-pub(super) fn discount(supporters: &mut SortedMap<String, usize>, protocols: &[Protocol]) {
+pub(super) fn discount(supporters: &mut BTreeMap<String, usize>, protocols: &[Protocol]) {
     for name in Protocol::names(protocols) {
         if let Some(count) = supporters.get_mut(name) {
             *count -= 1;

@@ -1,8 +1,9 @@
 //! A member of a classic group.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use coordinator::Token;
-use types::SortedMap;
 
 use super::{JoinGroup, Protocol};
 use crate::timers::{Alarm, MemberId};
@@ -73,7 +74,7 @@ impl Member {
     }
 
     /// Its preferred protocol, among those that all `members` support according to `supporters`.
-    pub(crate) fn vote(&self, supporters: &SortedMap<String, usize>, members: usize) -> Option<&str> {
+    pub(crate) fn vote(&self, supporters: &BTreeMap<String, usize>, members: usize) -> Option<&str> {
         let names = self.metadata.protocols.iter().map(|protocol| protocol.name.as_str());
         names.into_iter().find(|name| supporters.get(*name) == Some(&members))
     }

@@ -1,7 +1,8 @@
 //! Requests and replies of the classic protocol, as domain types.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
-use types::SortedSet;
 
 use crate::GroupError;
 
@@ -16,7 +17,7 @@ pub struct Protocol {
 
 impl Protocol {
     /// Their names, each once.
-    pub(crate) fn names(protocols: &[Self]) -> SortedSet<&str> {
+    pub(crate) fn names(protocols: &[Self]) -> BTreeSet<&str> {
         protocols.iter().map(|protocol| protocol.name.as_str()).collect()
     }
 }

@@ -1,9 +1,11 @@
 //! The topics to which a group of consumers subscribes, for OffsetDelete and the expiry of offsets.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use protocol::Reader;
 use protocol::records::consumer_protocol_subscription::ConsumerProtocolSubscription;
-use types::{SortedSet, TopicName};
+use types::TopicName;
 
 use super::ClassicGroup;
 
@@ -25,15 +27,15 @@ impl ClassicGroup {
     }
 
     /// The topics of all members, if they are consumers with the standard format of subscriptions.
-    pub(super) fn read_subscriptions(&self) -> Option<SortedSet<TopicName>> {
+    pub(super) fn read_subscriptions(&self) -> Option<BTreeSet<TopicName>> {
         if !self.uses_consumer_protocol() {
             return None;
         }
         if self.members.is_empty() {
-            return Some(SortedSet::new());
+            return Some(BTreeSet::new());
         }
         let protocol_name = self.protocol_name.as_deref()?;
-        let mut topics = SortedSet::<TopicName>::new();
+        let mut topics = BTreeSet::<TopicName>::new();
         for member in self.members() {
             for topic in read_topics(member.metadata(protocol_name))? {
                 if !topics.contains(topic.as_str()) {

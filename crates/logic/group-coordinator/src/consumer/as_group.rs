@@ -1,7 +1,9 @@
 //! A consumer group as one of the groups of a shard.
 
+use std::collections::BTreeSet;
+
 use coordinator::{Now, Token};
-use types::{SortedSet, TopicName};
+use types::TopicName;
 
 use super::ConsumerGroup;
 use super::leave::GroupAfterLeave;
@@ -41,7 +43,7 @@ impl Group for ConsumerGroup {
         self.alarm(slot, key, context)
     }
 
-    fn topics_changed(&mut self, changed: &SortedSet<TopicName>) {
+    fn topics_changed(&mut self, changed: &BTreeSet<TopicName>) {
         self.topics_changed(changed);
     }
 

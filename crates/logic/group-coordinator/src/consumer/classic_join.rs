@@ -1,9 +1,8 @@
 //! JoinGroup in a consumer group: a member with the classic protocol joins, or joins again to receive its next
 //! assignment.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-use types::SortedSet;
 
 use super::draft::Draft;
 use super::epochs::validate_same;
@@ -122,7 +121,7 @@ impl ConsumerGroup {
         request: &JoinGroup,
         subscribed: &ClassicSubscription,
     ) -> MemberMetadata {
-        let names: SortedSet<_> = subscribed.topics.iter().cloned().collect();
+        let names: BTreeSet<_> = subscribed.topics.iter().cloned().collect();
         // Members with the classic protocol have no pattern: their clients match topics themselves.
         let subscription = Subscription { names: names.into_iter().collect(), pattern: Some(Arc::from("")) };
         let own = |protocol: &Protocol| Protocol {

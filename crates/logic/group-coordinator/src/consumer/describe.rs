@@ -1,6 +1,6 @@
 //! ConsumerGroupDescribe, for one group.
 
-use types::{ColdSort, PartitionIndex, Uuid};
+use types::{PartitionIndex, Uuid};
 
 use super::member::{Member, Owned};
 use super::{ConsumerGroup, ConsumerGroupDescription, ConsumerMemberDescription, NamedPartitions};
@@ -56,7 +56,7 @@ fn named(target: &Assignment, cluster: &ClusterView) -> Vec<NamedPartitions> {
         .iter()
         .filter_map(|topic| of_topic(topic.topic_id, topic.partitions.clone(), cluster))
         .collect();
-    named.cold_sort_by_key(|topic| topic.topic_id);
+    named.sort_by_key(|topic| topic.topic_id);
     named
 }
 

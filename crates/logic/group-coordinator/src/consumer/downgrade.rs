@@ -2,7 +2,6 @@
 //! with the consumer protocol has left, or has joined again with the classic one.
 
 use coordinator::fit_into_batch;
-use types::ColdSort;
 
 use super::ConsumerGroup;
 use super::member::Member;
@@ -64,7 +63,7 @@ impl ConsumerGroup {
     ) -> Result<Box<ClassicGroup>, GroupError> {
         let stay = self.members().filter(|member| !leaving.contains(&member.id));
         let mut members: Vec<MigratedMember> = stay.filter_map(migrated).collect();
-        members.cold_sort_by_key(|member| Some(&member.member_id) == joined);
+        members.sort_by_key(|member| Some(&member.member_id) == joined);
         let mut group = ClassicGroup::migrated(self.id.clone(), generation, members, context.now);
         let cluster = context.topics.cluster();
         group.assign_migrated(|member_id, metadata| {

@@ -1,10 +1,11 @@
 //! For tests: a shard with one topic, and members of a consumer group from their clients' point of view.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::{CoordinatorRecord, Now, Shard, Step, Token};
 use testkit::coordinator::replayed;
-use types::{LeaderEpoch, PartitionIndex, SortedMap, TopicName, Uuid};
+use types::{LeaderEpoch, PartitionIndex, TopicName, Uuid};
 
 use super::{
     AssignmentJob, ConsumerGroupSettings, ConsumerHeartbeat, ConsumerHeartbeatReply, ConsumerSettings,
@@ -50,7 +51,7 @@ pub(crate) struct Fixture {
     pub(crate) shard: GroupShard,
     now_ms: i64,
     log: Vec<CoordinatorRecord>,
-    members: SortedMap<String, (i32, Assignment)>,
+    members: BTreeMap<String, (i32, Assignment)>,
     topic: TopicName,
     cluster: ClusterView,
 }
@@ -61,7 +62,7 @@ impl Fixture {
         let cluster = OneTopic(Topic { id: Uuid::from_halves(1, 1), name: topic.clone(), partitions });
         let cluster = ClusterView::new(Arc::new(cluster));
         let shard = GroupShard::with_cluster(SETTINGS, cluster.clone());
-        Self { shard, now_ms: 0, log: Vec::new(), members: SortedMap::new(), topic, cluster }
+        Self { shard, now_ms: 0, log: Vec::new(), members: BTreeMap::new(), topic, cluster }
     }
 
     /// With `group.consumer.max.size`.

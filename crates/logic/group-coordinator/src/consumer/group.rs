@@ -4,12 +4,13 @@
 //! What is not in the log (alarms, jobs in progress, when to check the topics again) is in `members` and in the last
 //! fields.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::MalformedRecord;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use types::{PartitionIndex, SortedMap, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 use super::job::JobNumber;
 use super::member::{CurrentAssignment, Member, Owned};
@@ -111,17 +112,17 @@ pub struct ConsumerGroup {
     /// Hash of the topics to which it subscribes.
     pub(super) metadata_hash: i64,
     pub(super) target_epoch: TargetEpoch,
-    pub(super) targets: SortedMap<MemberId, Arc<Assignment>>,
-    pub(super) members: SortedMap<MemberId, Box<MemberEntry>>,
+    pub(super) targets: BTreeMap<MemberId, Arc<Assignment>>,
+    pub(super) members: BTreeMap<MemberId, Box<MemberEntry>>,
     /// By `group.instance.id`.
-    pub(super) static_members: SortedMap<Arc<str>, MemberId>,
+    pub(super) static_members: BTreeMap<Arc<str>, MemberId>,
     pub(super) subscriptions: Subscriptions,
     /// How many members request each assignor.
-    pub(super) assignors: SortedMap<String, usize>,
+    pub(super) assignors: BTreeMap<String, usize>,
     /// How many members use the classic protocol.
     pub(super) classic_members: usize,
     /// How many of them support each protocol.
-    pub(super) classic_protocols: SortedMap<String, usize>,
+    pub(super) classic_protocols: BTreeMap<String, usize>,
     /// The epoch of the owner of each partition; a partition without an entry is free.
     partition_epochs: HashMap<(Uuid, PartitionIndex), i32, FixedState>,
     /// Kafka before 4.1 wrote down the topics.
@@ -153,13 +154,13 @@ impl ConsumerGroup {
             epoch: 1,
             metadata_hash: 0,
             target_epoch: TargetEpoch::INITIAL,
-            targets: SortedMap::new(),
-            members: SortedMap::new(),
-            static_members: SortedMap::new(),
+            targets: BTreeMap::new(),
+            members: BTreeMap::new(),
+            static_members: BTreeMap::new(),
             subscriptions: Subscriptions::default(),
-            assignors: SortedMap::new(),
+            assignors: BTreeMap::new(),
             classic_members: 0,
-            classic_protocols: SortedMap::new(),
+            classic_protocols: BTreeMap::new(),
             partition_epochs: HashMap::default(),
             has_topics_record: false,
             metadata_refresh: MetadataRefresh::Due,
@@ -488,7 +489,7 @@ fn partitions(member: &Member) -> impl Iterator<Item = (Uuid, PartitionIndex)> +
     owned.flat_map(|(topic, partitions)| partitions.keys().map(|partition| (*topic, *partition)))
 }
 
-pub(super) fn less(counts: &mut SortedMap<String, usize>, name: &str) {
+pub(super) fn less(counts: &mut BTreeMap<String, usize>, name: &str) {
     if let Some(count) = counts.get_mut(name) {
         *count -= 1;
         if *count == 0 {

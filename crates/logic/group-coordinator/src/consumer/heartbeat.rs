@@ -5,9 +5,10 @@
 //! 2. If the target assignment has an earlier epoch, a new one is computed outside the loop: the heartbeat pauses.
 //! 3. The member takes one step towards its target (`reconcile`), and receives the result.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::{SortedSet, TopicName};
+use types::TopicName;
 
 use super::draft::Draft;
 use super::job::{AssignmentJob, ResolveTopics};
@@ -82,7 +83,7 @@ impl ConsumerGroup {
     /// The member's new metadata: fields that the request omits stay as they are.
     fn updated_metadata(&self, before: &MemberMetadata, request: &ConsumerHeartbeat) -> MemberMetadata {
         let names = request.subscribed_topics.as_ref().map(|names| {
-            let names: SortedSet<&TopicName> = names.iter().collect();
+            let names: BTreeSet<&TopicName> = names.iter().collect();
             names.into_iter().cloned().collect()
         });
         let pattern = request.subscribed_regex.as_deref().map(|regex| Some(Arc::from(regex)));
@@ -210,11 +211,7 @@ impl ConsumerGroup {
     }
 
     /// A job for the caller of a heartbeat.
-    fn hand_out_regexes(
-        &mut self,
-        regexes: SortedSet<Arc<str>>,
-        context: &EventContext<'_>,
-    ) -> ResolveTopics {
+    fn hand_out_regexes(&mut self, regexes: BTreeSet<Arc<str>>, context: &EventContext<'_>) -> ResolveTopics {
         let job = self.next_job(context.now.uptime_ms);
         self.resolving = Some(job);
         ResolveTopics {

@@ -14,9 +14,10 @@
 //! A job should be finished even if the client has disconnected. A job without a result is considered lost after
 //! [`JOB_TIMEOUT_MS`], and is handed out again with the next heartbeat.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{SortedMap, SortedSet, TopicName};
+use types::TopicName;
 
 use super::paused::Paused;
 use crate::assignors::{Assignment, AssignorError, GroupSpec, MemberSpec, ServerAssignor};
@@ -106,7 +107,7 @@ pub struct ResolveTopics {
     /// The group.
     pub group_id: String,
     /// The patterns, each of which can be compiled.
-    pub regexes: SortedSet<Arc<str>>,
+    pub regexes: BTreeSet<Arc<str>>,
     /// The topics.
     pub cluster: ClusterView,
     pub(crate) number: JobNumber,
@@ -117,7 +118,7 @@ pub struct ResolveTopics {
 impl ResolveTopics {
     /// Creates the result: for each pattern, the matching topics that the member's principal may describe. A pattern
     /// that is omitted keeps its topics.
-    pub fn resolved(self, topics: SortedMap<Arc<str>, SortedSet<TopicName>>) -> TopicsResolved {
+    pub fn resolved(self, topics: BTreeMap<Arc<str>, BTreeSet<TopicName>>) -> TopicsResolved {
         let Self { group_id, cluster, number, at_ms, .. } = self;
         TopicsResolved { group_id, topics, version: cluster.version(), number, at_ms }
     }
@@ -127,7 +128,7 @@ impl ResolveTopics {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicsResolved {
     pub(crate) group_id: String,
-    pub(crate) topics: SortedMap<Arc<str>, SortedSet<TopicName>>,
+    pub(crate) topics: BTreeMap<Arc<str>, BTreeSet<TopicName>>,
     /// The version of the view of the cluster that was used.
     pub(crate) version: i64,
     pub(crate) number: JobNumber,

@@ -1,8 +1,10 @@
 //! Results of jobs that arrive late: members have left, or the group was loaded again.
 
+use std::collections::BTreeSet;
+
 use coordinator::Token;
 use coordinator::runtime::{Effect, Runtime};
-use types::{LeaderEpoch, Offset, PartitionIndex, SortedSet};
+use types::{LeaderEpoch, Offset, PartitionIndex};
 
 use super::fixture::Fixture;
 use super::{ConsumerHeartbeat, LEAVE_EPOCH};
@@ -136,6 +138,6 @@ fn what_a_member_owned_before_its_last_heartbeat_is_not_believed() {
     assert!(owned("b").is_disjoint(&owned("c")), "{:?} and {:?}", owned("b"), owned("c"));
 }
 
-fn partitions_of(owned: Option<Assignment>) -> SortedSet<PartitionIndex> {
+fn partitions_of(owned: Option<Assignment>) -> BTreeSet<PartitionIndex> {
     owned.into_iter().flat_map(|owned| owned.topics).flat_map(|topic| topic.partitions).collect()
 }

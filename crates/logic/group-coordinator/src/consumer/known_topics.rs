@@ -1,8 +1,10 @@
 //! What a shard knows about the topics of its groups, and the hashes that show whether they have changed (KIP-1101).
 
+use std::collections::BTreeMap;
+
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use types::{SortedMap, TopicName};
+use types::TopicName;
 
 use crate::cluster::ClusterView;
 use crate::topic_hash::{group_hash, topic_hash};
@@ -49,7 +51,7 @@ impl KnownTopics {
 
     /// The hash of these topics, in order of their names; those that do not exist are ignored. 0 for none.
     pub(crate) fn hash<'a>(&mut self, topics: impl Iterator<Item = &'a TopicName>) -> i64 {
-        let mut hashes = SortedMap::new();
+        let mut hashes = BTreeMap::new();
         for name in topics {
             if let Some(hash) = self.hashes.get(name) {
                 hashes.insert(name.clone(), *hash);

@@ -1,8 +1,7 @@
 //! Members leave: by a heartbeat, by LeaveGroup, or because they are fenced.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::draft::Draft;
 use super::epochs::validate_same;
@@ -65,7 +64,7 @@ impl ConsumerGroup {
     ) -> Result<(), GroupError> {
         self.begin_request(member_id, context.now.uptime_ms);
         let Some(member) = self.member(member_id) else { return Ok(()) };
-        let without_epochs = |(topic, partitions): (&_, &SortedMap<_, _>)| {
+        let without_epochs = |(topic, partitions): (&_, &BTreeMap<_, _>)| {
             (*topic, partitions.keys().map(|partition| (*partition, 0)).collect())
         };
         let current = CurrentAssignment {
@@ -106,7 +105,7 @@ impl ConsumerGroup {
             after.change(Some(&*member.metadata), None);
         }
         let leaving = member_ids.iter().filter_map(|member_id| self.member(member_id));
-        let regexes: SortedSet<&Arc<str>> = leaving.filter_map(|member| member.metadata.regex()).collect();
+        let regexes: BTreeSet<&Arc<str>> = leaving.filter_map(|member| member.metadata.regex()).collect();
         for regex in regexes.into_iter().filter(|regex| self.subscriptions.members_with(regex) > 0) {
             if after.members_with(regex) == 0 {
                 after.resolve(regex, None);

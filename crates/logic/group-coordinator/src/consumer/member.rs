@@ -1,8 +1,9 @@
 //! A member of a consumer group: its metadata, and its partitions.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use types::{PartitionIndex, SortedMap, Uuid};
+use types::{PartitionIndex, Uuid};
 
 use crate::assignors::{Assignment, Subscription};
 use crate::classic::Protocol;
@@ -10,7 +11,7 @@ use crate::timers::MemberId;
 
 /// Partitions that a member has, each with the group epoch in which it was assigned to it. Topics without partitions
 /// are not in it.
-pub(crate) type Owned = SortedMap<Uuid, SortedMap<PartitionIndex, i32>>;
+pub(crate) type Owned = BTreeMap<Uuid, BTreeMap<PartitionIndex, i32>>;
 
 /// The progress of a member towards its target assignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -166,12 +167,11 @@ impl Member {
 
 /// Partitions without their epochs, in order.
 pub(crate) fn partitions_of(owned: &Owned) -> Assignment {
-    let of_topic = |(topic_id, partitions): (&Uuid, &SortedMap<PartitionIndex, i32>)| {
-        crate::assignors::TopicAssignment {
+    let of_topic =
+        |(topic_id, partitions): (&Uuid, &BTreeMap<PartitionIndex, i32>)| crate::assignors::TopicAssignment {
             topic_id: *topic_id,
             partitions: partitions.keys().copied().collect(),
-        }
-    };
+        };
     Assignment { topics: owned.iter().map(of_topic).collect() }
 }
 

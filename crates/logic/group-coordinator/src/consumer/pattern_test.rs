@@ -1,9 +1,9 @@
 //! Members whose patterns match no topic do not keep partitions. Random runs found these cases.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use types::{SortedMap, SortedSet};
 
 use super::fixture::Fixture;
 use super::{ConsumerHeartbeat, ConsumerHeartbeatReply, ResolveTopics};
@@ -34,10 +34,10 @@ fn send(fixture: &mut Fixture, name: &str, regex: &str) -> Option<ResolveTopics>
 
 /// Each pattern matches the topic of the same name, if there is one.
 fn resolve(fixture: &mut Fixture, job: ResolveTopics) {
-    let topics = |regex: &Arc<str>| -> SortedSet<_> {
+    let topics = |regex: &Arc<str>| -> BTreeSet<_> {
         job.cluster.topic_names().filter(|name| name == regex).collect()
     };
-    let found: SortedMap<_, _> = job.regexes.iter().map(|regex| (regex.clone(), topics(regex))).collect();
+    let found: BTreeMap<_, _> = job.regexes.iter().map(|regex| (regex.clone(), topics(regex))).collect();
     let _ = fixture.ask(GroupRequest::TopicsResolved(job.resolved(found)));
 }
 

@@ -1,10 +1,12 @@
 //! Subscriptions and assignments of consumers with the classic protocol.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use protocol::records::consumer_protocol_assignment::{self, ConsumerProtocolAssignment};
 use protocol::records::consumer_protocol_subscription::{self, ConsumerProtocolSubscription};
 use protocol::{Reader, Writer};
-use types::{ColdSort, PartitionIndex, SortedMap, TopicName};
+use types::{PartitionIndex, TopicName};
 
 use crate::assignors::{Assignment, TopicAssignment};
 use crate::cluster::ClusterView;
@@ -67,7 +69,7 @@ pub(super) fn write_assignment(
         Some(consumer_protocol_assignment::TopicPartition { topic: name.to_string(), partitions })
     });
     let mut assigned_partitions: Vec<_> = named.collect();
-    assigned_partitions.cold_sort_by(|one, other| one.topic.cmp(&other.topic));
+    assigned_partitions.sort_by(|one, other| one.topic.cmp(&other.topic));
     let mut writer = Writer::new();
     writer.i16(version);
     let assignment = ConsumerProtocolAssignment { assigned_partitions, user_data: None };
@@ -85,7 +87,7 @@ fn versioned(bytes: &Bytes) -> Option<(i16, Reader)> {
 /// Topics that do not exist are omitted; if a topic occurs twice, the last one is used.
 fn by_id(topics: impl Iterator<Item = (String, Vec<i32>)>, cluster: &ClusterView) -> Assignment {
     let known = topics.filter_map(|(name, partitions)| Some((cluster.topic(&name)?.id, partitions)));
-    let topics: SortedMap<_, Vec<i32>> = known.collect();
+    let topics: BTreeMap<_, Vec<i32>> = known.collect();
     let topics = topics.into_iter().map(|(topic_id, mut partitions)| {
         partitions.sort_unstable();
         partitions.dedup();

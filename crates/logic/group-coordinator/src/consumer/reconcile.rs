@@ -10,7 +10,9 @@
 //! *Invariant:* a partition is assigned to a member only when it is free: its previous owner has reported that it does
 //! not have it any more, or has left the group.
 
-use types::{PartitionIndex, SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{PartitionIndex, Uuid};
 
 use super::member::{CurrentAssignment, Member, MemberState, Owned};
 use crate::GroupError;
@@ -113,9 +115,9 @@ impl Reconciliation<'_> {
     }
 
     /// The target partitions of each topic that it has or will have; none if it no longer subscribes to the topic.
-    fn wanted(&self, assigned: &Owned) -> SortedMap<Uuid, SortedSet<PartitionIndex>> {
-        let mut wanted: SortedMap<_, SortedSet<_>> =
-            assigned.keys().map(|topic| (*topic, SortedSet::new())).collect();
+    fn wanted(&self, assigned: &Owned) -> BTreeMap<Uuid, BTreeSet<PartitionIndex>> {
+        let mut wanted: BTreeMap<_, BTreeSet<_>> =
+            assigned.keys().map(|topic| (*topic, BTreeSet::new())).collect();
         for topic in &self.target.topics {
             let of_topic = wanted.entry(topic.topic_id).or_default();
             if (self.is_subscribed)(topic.topic_id) {

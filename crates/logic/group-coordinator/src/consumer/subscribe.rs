@@ -1,8 +1,7 @@
 //! The effects of a changed subscription on the group.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-use types::SortedSet;
 
 use super::draft::Draft;
 use super::group::MetadataRefresh;
@@ -27,7 +26,7 @@ pub(super) struct SubscriptionChange {
     /// afterwards.
     pub(super) raises_epoch: bool,
     /// Patterns to resolve.
-    pub(super) resolve: Option<SortedSet<Arc<str>>>,
+    pub(super) resolve: Option<BTreeSet<Arc<str>>>,
 }
 
 impl ConsumerGroup {
@@ -79,7 +78,7 @@ impl ConsumerGroup {
         metadata: &MemberMetadata,
         has_unknown: bool,
         context: &EventContext<'_>,
-    ) -> Option<SortedSet<Arc<str>>> {
+    ) -> Option<BTreeSet<Arc<str>>> {
         if !has_unknown && self.subscriptions.regexes().len() == 0 {
             return None;
         }
@@ -96,7 +95,7 @@ impl ConsumerGroup {
         }
         let mut after = self.subscriptions.clone();
         after.change(Some(before), Some(metadata));
-        let regexes: SortedSet<Arc<str>> = after.regexes().cloned().collect();
+        let regexes: BTreeSet<Arc<str>> = after.regexes().cloned().collect();
         let interval_ms = context.settings.consumer.regex_refresh_interval_ms;
         let is_old = last.is_none_or(|last| now_ms > last.at_ms.saturating_add(interval_ms));
         let is_due = has_unknown
@@ -164,7 +163,7 @@ impl ConsumerGroup {
     }
 
     /// Topics have changed: if the group subscribes to one of them, it checks them with the next heartbeat.
-    pub(crate) fn topics_changed(&mut self, changed: &SortedSet<types::TopicName>) {
+    pub(crate) fn topics_changed(&mut self, changed: &BTreeSet<types::TopicName>) {
         if changed.iter().any(|topic| self.subscriptions.has_topic(topic)) {
             self.metadata_refresh = MetadataRefresh::Due;
         }

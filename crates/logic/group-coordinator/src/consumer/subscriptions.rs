@@ -1,15 +1,16 @@
 //! The subscriptions of a group's members: topics by name, and by pattern.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{SortedMap, SortedSet, TopicName};
+use types::TopicName;
 
 use super::member::MemberMetadata;
 
 /// The topics that match a pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ResolvedRegex {
-    pub(crate) topics: SortedSet<TopicName>,
+    pub(crate) topics: BTreeSet<TopicName>,
     /// The version of the view of the cluster that was used.
     pub(crate) version: i64,
     /// When it was resolved, wall clock.
@@ -28,11 +29,11 @@ pub(crate) struct SubscriberCount {
 /// All subscriptions of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Subscriptions {
-    topics: SortedMap<TopicName, SubscriberCount>,
+    topics: BTreeMap<TopicName, SubscriberCount>,
     /// How many members have each pattern.
-    regexes: SortedMap<Arc<str>, usize>,
+    regexes: BTreeMap<Arc<str>, usize>,
     /// The resolved patterns.
-    resolved: SortedMap<Arc<str>, ResolvedRegex>,
+    resolved: BTreeMap<Arc<str>, ResolvedRegex>,
 }
 
 impl Subscriptions {
@@ -113,7 +114,7 @@ impl Subscriptions {
     }
 
     /// All resolved patterns.
-    pub(crate) fn all_resolved(&self) -> &SortedMap<Arc<str>, ResolvedRegex> {
+    pub(crate) fn all_resolved(&self) -> &BTreeMap<Arc<str>, ResolvedRegex> {
         &self.resolved
     }
 

@@ -1,8 +1,7 @@
 //! The target assignment: when it is computed, from which input, and how the result is applied.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::draft::Draft;
 use super::group::less;
@@ -92,7 +91,7 @@ impl ConsumerGroup {
         let pattern = |(regex, resolved): (&Arc<str>, &super::ResolvedRegex)| {
             (regex.clone(), resolved.topics.iter().cloned().collect())
         };
-        let mut topics = SortedMap::new();
+        let mut topics = BTreeMap::new();
         for name in self.topics() {
             if let Some(topic) = context.topics.cluster().topic(name) {
                 topics.insert(name.clone(), TopicSpec { id: topic.id, partitions: topic.partitions });
@@ -159,6 +158,6 @@ impl ConsumerGroup {
     }
 }
 
-fn most_requested(requests: &SortedMap<String, usize>) -> Option<&str> {
+fn most_requested(requests: &BTreeMap<String, usize>) -> Option<&str> {
     requests.iter().max_by_key(|(_, count)| **count).map(|(name, _)| name.as_str())
 }

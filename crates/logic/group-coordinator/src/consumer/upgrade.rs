@@ -1,9 +1,8 @@
 //! A classic group becomes a consumer group, together with its members, when the first member with the consumer
 //! protocol joins. The others continue with the classic protocol (`classic_join`, `classic_sync`, ...).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-use types::SortedSet;
 
 use super::draft::Draft;
 use super::member::{ClassicProtocolMetadata, CurrentAssignment, MemberMetadata, MemberState, Owned};
@@ -53,7 +52,7 @@ impl ConsumerGroup {
         for member in &members {
             records.push(ConsumerRecord::Member(member.id.clone(), Some(member.metadata.clone())));
         }
-        let topics: SortedSet<_> =
+        let topics: BTreeSet<_> =
             members.iter().flat_map(|member| &member.metadata.subscription.names).collect();
         let metadata_hash = context.topics.hash(topics.into_iter());
         records.push(ConsumerRecord::Group(Some(GroupEpoch { epoch, metadata_hash })));
@@ -100,7 +99,7 @@ fn take_over(
     let target = read_assignment(&member.assignment, cluster)?;
     let protocol = member.protocols.iter().find(|protocol| protocol.name == protocol_name)?;
     let subscription = read_subscription(&protocol.metadata, cluster)?;
-    let names: SortedSet<_> = subscription.topics.into_iter().collect();
+    let names: BTreeSet<_> = subscription.topics.into_iter().collect();
     let mut assigned = Owned::new();
     for (topic, partition) in target.iter() {
         assigned.entry(topic).or_default().insert(partition, epoch);

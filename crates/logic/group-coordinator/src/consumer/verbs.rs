@@ -1,7 +1,9 @@
 //! Entry points of the consumer protocol's requests, for all groups of a shard.
 
+use std::collections::BTreeSet;
+
 use coordinator::{Now, Token};
-use types::{SortedSet, TopicName};
+use types::TopicName;
 
 use super::classic_join::ClassicJoinOutcome;
 use super::draft::Draft;
@@ -134,7 +136,7 @@ impl Groups {
     pub(crate) fn cluster_changed(
         &mut self,
         cluster: ClusterView,
-        changed: &SortedSet<TopicName>,
+        changed: &BTreeSet<TopicName>,
         has_new_topics: bool,
     ) {
         self.topics.changed(cluster, changed, has_new_topics);

@@ -1,7 +1,9 @@
 //! Why a consumer group is not stable: the jobs and members that it waits for.
 
+use std::collections::BTreeMap;
+
 use coordinator::Now;
-use types::{ColdSort, PartitionIndex, SortedMap, TopicPartition, Uuid};
+use types::{PartitionIndex, TopicPartition, Uuid};
 use waits::{GroupWait, LastCommit, WaitingMember};
 
 use super::group::{JobInProgress, MemberEntry};
@@ -78,7 +80,7 @@ impl ConsumerGroup {
     fn wait_of(
         &self,
         entry: &MemberEntry,
-        owners: &SortedMap<(Uuid, PartitionIndex), &str>,
+        owners: &BTreeMap<(Uuid, PartitionIndex), &str>,
         cluster: &ClusterView,
         now: Now,
     ) -> Option<GroupWait> {
@@ -104,7 +106,7 @@ impl ConsumerGroup {
                     Some((TopicPartition { topic, partition: partition.1 }, (*owner).to_owned()))
                 });
                 let mut others_have: Vec<_> = others_have.collect();
-                others_have.cold_sort();
+                others_have.sort();
                 let (partitions, others) = first_partitions(others_have);
                 Some(GroupWait::MemberWaitsForPartitions { member, partitions, others })
             }
@@ -117,7 +119,7 @@ impl ConsumerGroup {
     }
 
     /// The owner of each partition, including owners that still have to revoke it.
-    fn owners(&self) -> SortedMap<(Uuid, PartitionIndex), &str> {
+    fn owners(&self) -> BTreeMap<(Uuid, PartitionIndex), &str> {
         let of_member = |entry: &'_ MemberEntry| {
             let current = &entry.member.current;
             let owned = current.assigned.iter().chain(&current.revoking);
@@ -151,7 +153,7 @@ fn named(owned: &Owned, cluster: &ClusterView) -> Vec<TopicPartition> {
             all.extend(partitions.keys().map(|it| TopicPartition { topic: name.clone(), partition: *it }));
         }
     }
-    all.cold_sort();
+    all.sort();
     all
 }
 

@@ -1,6 +1,8 @@
 //! OffsetDelete, and offsets that are deleted with their group or their topic.
 
-use types::{SortedMap, SortedSet, TopicName, TopicPartition, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{TopicName, TopicPartition, Uuid};
 
 use super::uncommitted::Previous;
 use super::{DeleteOffsets, DeletedPartition, DeletionBudget, OffsetAndMetadata, Offsets};
@@ -11,7 +13,7 @@ use crate::records::offset_commit_tombstone;
 use crate::timers::GroupId;
 
 /// Group and partition of offsets.
-type OffsetKeys = SortedSet<(GroupId, TopicPartition)>;
+type OffsetKeys = BTreeSet<(GroupId, TopicPartition)>;
 
 /// A deleted topic. A new one may have the same name.
 #[derive(Debug)]
@@ -72,7 +74,7 @@ impl Offsets {
     }
 
     /// Remembers deleted topics; [`Offsets::delete_of_topics`] deletes their offsets.
-    pub(crate) fn topics_deleted(&mut self, topics: SortedMap<TopicName, Uuid>) {
+    pub(crate) fn topics_deleted(&mut self, topics: BTreeMap<TopicName, Uuid>) {
         let order = self.next_order;
         for (name, id) in topics {
             self.deleted_topics.entry(name).or_default().push(DeletedTopic { id, order });
@@ -81,8 +83,8 @@ impl Offsets {
 
     /// Remembers the topics that were deleted while no coordinator of these groups could be told. Returns whether there are any.
     pub(crate) fn find_deleted_topics(&mut self, cluster: &ClusterView) -> bool {
-        let mut known: SortedMap<&TopicName, Option<Uuid>> = SortedMap::new();
-        let mut deleted: SortedSet<(TopicName, Uuid)> = SortedSet::new();
+        let mut known: BTreeMap<&TopicName, Option<Uuid>> = BTreeMap::new();
+        let mut deleted: BTreeSet<(TopicName, Uuid)> = BTreeSet::new();
         let kept = self.by_group.iter().chain(self.pending.iter()).flat_map(|(_, partitions)| partitions);
         for (TopicPartition { topic, .. }, kept) in kept.filter(|(_, kept)| kept.topic_id != Uuid::ZERO) {
             let present = *known.entry(topic).or_insert_with(|| cluster.topic(topic).map(|topic| topic.id));

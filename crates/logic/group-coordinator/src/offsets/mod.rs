@@ -32,10 +32,12 @@ pub use request::{
     DeleteOffsets, DeletedPartition, FetchOffsets, FetchedOffset, FetchedOffsets,
 };
 
+use std::collections::BTreeMap;
+
 use coordinator::Uncommitted;
 use foldhash::fast::FixedState;
 use hashbrown::{HashMap, HashSet};
-use types::{LeaderEpoch, Offset, ProducerId, SortedMap, TopicName, TopicPartition, Uuid};
+use types::{LeaderEpoch, Offset, ProducerId, TopicName, TopicPartition, Uuid};
 
 use crate::timers::GroupId;
 use delete::DeletedTopic;
@@ -51,7 +53,7 @@ pub struct Offsets {
     /// One copy of every topic name, shared by the offsets of all groups.
     names: HashSet<TopicName, FixedState>,
     /// Deleted topics whose offsets may not all be deleted yet; several may have had the same name.
-    deleted_topics: SortedMap<TopicName, Vec<DeletedTopic>>,
+    deleted_topics: BTreeMap<TopicName, Vec<DeletedTopic>>,
     /// The order of the next record: shows which of two commits was later.
     next_order: i64,
     previous: Uncommitted<Previous>,

@@ -1,9 +1,10 @@
 //! Each request to a shard, and its log afterwards.
 
 use coordinator::{CoordinatorRecord, Now, Shard, Token};
+use std::collections::BTreeMap;
 pub(super) use testkit::coordinator::at;
+
 use testkit::coordinator::replayed;
-use types::SortedMap;
 use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use super::{CommitOffset, CommitOffsets, CommittedPartition, DeleteOffsets, DeletedPartition, FetchOffsets};
@@ -217,7 +218,7 @@ fn offsets_go_with_their_topic_but_not_with_another_of_its_name() {
     request.offsets[1].topic_id = Some(Uuid::from_halves(0, 2));
     logged.ask(GroupRequest::CommitOffsets(request), at(0));
     let gone = Uuid::from_halves(0, 1);
-    let topics = SortedMap::from(["a", "b", "c"].map(|name| (name.into(), gone)));
+    let topics = BTreeMap::from(["a", "b", "c"].map(|name| (name.into(), gone)));
     assert_eq!(logged.ask(GroupRequest::TopicsDeleted { topics }, at(0)), GroupReply::TopicsDeleted);
     assert_eq!(logged.fetched("g", false), [("b-0".to_owned(), Ok(Some(2)))]);
 }
@@ -237,7 +238,7 @@ pub(super) fn with_a_topic_half_deleted(id: Uuid) -> LoggedShard {
 }
 
 fn delete_topic(logged: &mut LoggedShard, name: &str, id: Uuid) {
-    let topics = SortedMap::from([(name.into(), id)]);
+    let topics = BTreeMap::from([(name.into(), id)]);
     assert_eq!(logged.ask(GroupRequest::TopicsDeleted { topics }, at(0)), GroupReply::TopicsDeleted);
 }
 

@@ -1,8 +1,10 @@
 //! Offsets of undecided transactions.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use types::{ProducerId, SortedMap, SortedSet, TopicPartition};
+use types::{ProducerId, TopicPartition};
 
 use super::{OffsetAndMetadata, Partitions};
 use crate::timers::GroupId;
@@ -12,9 +14,9 @@ use crate::timers::GroupId;
 /// *Invariant:* a producer has a pending offset for a partition if and only if it is among the partition's holders.
 #[derive(Debug, Default)]
 pub(super) struct Pending {
-    by_producer: SortedMap<ProducerId, SortedMap<GroupId, Partitions>>,
+    by_producer: BTreeMap<ProducerId, BTreeMap<GroupId, Partitions>>,
     /// The producers with a pending offset, for lookups by partition.
-    holders: HashMap<GroupId, HashMap<TopicPartition, SortedSet<ProducerId>, FixedState>, FixedState>,
+    holders: HashMap<GroupId, HashMap<TopicPartition, BTreeSet<ProducerId>, FixedState>, FixedState>,
 }
 
 impl Pending {
@@ -32,7 +34,7 @@ impl Pending {
     }
 
     /// Removes and returns the pending offsets of a producer.
-    pub(super) fn take(&mut self, producer: ProducerId) -> SortedMap<GroupId, Partitions> {
+    pub(super) fn take(&mut self, producer: ProducerId) -> BTreeMap<GroupId, Partitions> {
         let taken = self.by_producer.remove(&producer).unwrap_or_default();
         for (group_id, partitions) in &taken {
             for partition in partitions.keys() {

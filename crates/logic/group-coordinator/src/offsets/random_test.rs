@@ -3,8 +3,10 @@
 //! Invariants: the last commit that was not deleted since is returned; replaying the log gives the same shard, so that
 //! a crash at any moment loses nothing; deleted offsets leave no state.
 
+use std::collections::BTreeMap;
+
 use io::Entropy;
-use types::{SortedMap, TopicPartition, Uuid};
+use types::{TopicPartition, Uuid};
 
 use super::DeleteOffsets;
 use super::offsets_test::{HOUR_MS, LoggedShard, at};
@@ -20,7 +22,7 @@ fn topic(dice: &Entropy) -> String {
 }
 
 /// Offsets by group and topic, and the hour of their commit.
-type Model = SortedMap<(String, String), (i64, i64)>;
+type Model = BTreeMap<(String, String), (i64, i64)>;
 
 fn check(logged: &LoggedShard, model: &Model, seed: u64) {
     let offsets = logged.shard.offsets();
@@ -72,7 +74,7 @@ fn run(seed: u64) {
             }
             9 => {
                 let topic = topic(&dice);
-                let topics = SortedMap::from([(topic.as_str().into(), Uuid::from_halves(1, 1))]);
+                let topics = BTreeMap::from([(topic.as_str().into(), Uuid::from_halves(1, 1))]);
                 logged.ask(GroupRequest::TopicsDeleted { topics }, now);
                 model.retain(|(_, other), _| *other != topic);
             }

@@ -1,7 +1,9 @@
 //! Offsets before uncommitted changes.
 
+use std::collections::BTreeMap;
+
 use hashbrown::HashMap;
-use types::{Offset, ProducerId, SortedMap, TopicName, TopicPartition};
+use types::{Offset, ProducerId, TopicName, TopicPartition};
 
 use super::delete::DeletedTopic;
 use super::{OffsetAndMetadata, Offsets, Partitions};
@@ -15,9 +17,9 @@ pub(super) enum Previous {
     /// The same, of an undecided transaction.
     Pending(ProducerId, GroupId, TopicPartition, Option<OffsetAndMetadata>),
     /// All pending offsets of a producer's transaction.
-    Transaction(ProducerId, SortedMap<GroupId, Partitions>),
+    Transaction(ProducerId, BTreeMap<GroupId, Partitions>),
     /// Deleted topics whose offsets were not all deleted.
-    DeletedTopics(SortedMap<TopicName, Vec<DeletedTopic>>),
+    DeletedTopics(BTreeMap<TopicName, Vec<DeletedTopic>>),
 }
 
 /// Offsets of a group as committed, for partitions that have changed since.

@@ -12,6 +12,7 @@
 //!
 //! All are written, and read, at version 0.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -29,7 +30,7 @@ use protocol::records::consumer_group_target_assignment_member_value::{
     ConsumerGroupTargetAssignmentMemberValue, TopicPartition,
 };
 use protocol::records::consumer_group_target_assignment_metadata_value::ConsumerGroupTargetAssignmentMetadataValue;
-use types::{PartitionIndex, SortedMap, SortedSet, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 use super::{decode, encode, encode_key, versioned};
 use crate::assignors::{Assignment, Subscription, TopicAssignment};
@@ -184,7 +185,7 @@ fn encode_member_metadata(metadata: &MemberMetadata) -> Bytes {
 
 fn read_member_metadata(value: &Bytes) -> Result<MemberMetadata, MalformedRecord> {
     let value: ConsumerGroupMemberMetadataValue = decode(value)?;
-    let names: SortedSet<TopicName> = value.subscribed_topic_names.into_iter().map(TopicName::from).collect();
+    let names: BTreeSet<TopicName> = value.subscribed_topic_names.into_iter().map(TopicName::from).collect();
     let protocol = |protocol: ClassicProtocol| Protocol {
         name: protocol.name,
         // A copy: a slice would keep the whole batch in memory.
@@ -237,14 +238,14 @@ fn encode_target(target: &Assignment) -> Bytes {
 
 fn read_target(value: &Bytes) -> Result<Assignment, MalformedRecord> {
     let value: ConsumerGroupTargetAssignmentMemberValue = decode(value)?;
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut topics = Vec::with_capacity(value.topic_partitions.len());
     for TopicPartition { topic_id, partitions, .. } in value.topic_partitions {
         if !seen.insert(topic_id) {
             let reason = format!("it names the topic {topic_id} twice");
             return Err(MalformedRecord { kind: "ConsumerGroupTargetAssignmentMember", reason });
         }
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let partitions = partitions.into_iter().filter(|partition| seen.insert(*partition));
         topics.push(TopicAssignment { topic_id, partitions: partitions.map(PartitionIndex).collect() });
     }
@@ -263,7 +264,7 @@ fn encode_current(current: &CurrentAssignment) -> Bytes {
 }
 
 fn encode_owned(owned: &Owned) -> Vec<TopicPartitions> {
-    let of_topic = |(topic_id, partitions): (&Uuid, &SortedMap<PartitionIndex, i32>)| TopicPartitions {
+    let of_topic = |(topic_id, partitions): (&Uuid, &BTreeMap<PartitionIndex, i32>)| TopicPartitions {
         topic_id: *topic_id,
         partitions: numbers(partitions.keys()),
         assignment_epochs: Some(partitions.values().copied().collect()),

@@ -148,7 +148,7 @@ const CONSUMERS: &str = include_str!("../../testdata/consumer-records.hex");
 
 #[test]
 fn records_of_consumer_groups_are_kafkas_byte_for_byte() {
-    let mut of_each_type = types::SortedMap::new();
+    let mut of_each_type = std::collections::BTreeMap::new();
     for line in CONSUMERS.lines() {
         let (key, value) = line.split_once(' ').expect("a key and a value");
         let record = CoordinatorRecord { key: bytes(key), value: optional_bytes(value) };

@@ -9,6 +9,7 @@
 //! | 14 | group, member | the member's epoch and partitions |
 //! | 15 | group | the partitions with state in the share coordinator |
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -25,7 +26,7 @@ use protocol::records::share_group_target_assignment_member_value::{
     ShareGroupTargetAssignmentMemberValue, TopicPartition,
 };
 use protocol::records::share_group_target_assignment_metadata_value::ShareGroupTargetAssignmentMetadataValue;
-use types::{PartitionIndex, SortedSet, TopicIdPartition, TopicName, Uuid};
+use types::{PartitionIndex, TopicIdPartition, TopicName, Uuid};
 
 use super::{GroupEpoch, decode, encode, encode_key, versioned};
 use crate::consumer::TargetEpoch;
@@ -233,7 +234,7 @@ fn listed<T>(partitions: &Partitions, of_topic: impl Fn(Uuid, Vec<i32>) -> T) ->
 }
 
 fn collected<'a>(topics: impl Iterator<Item = (Uuid, &'a Vec<i32>)>) -> Result<Partitions, MalformedRecord> {
-    let (mut seen, mut partitions) = (SortedSet::new(), Partitions::new());
+    let (mut seen, mut partitions) = (BTreeSet::new(), Partitions::new());
     for (topic_id, indexes) in topics {
         if !seen.insert(topic_id) {
             return Err(MalformedRecord {

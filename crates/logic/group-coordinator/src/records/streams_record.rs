@@ -12,6 +12,7 @@
 mod tasks;
 mod topology;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -21,7 +22,6 @@ use protocol::records::streams_group_member_metadata_value::{
 };
 use protocol::records::streams_group_metadata_value::{LastAssignmentConfig, StreamsGroupMetadataValue};
 use protocol::records::streams_group_target_assignment_metadata_value::StreamsGroupTargetAssignmentMetadataValue;
-use types::SortedMap;
 
 use super::{decode, encode, encode_key, versioned};
 use crate::consumer::TargetEpoch;
@@ -169,9 +169,9 @@ fn read_target_epoch(value: &Bytes) -> Result<TargetEpoch, MalformedRecord> {
 
 fn each_once<K: Ord, V>(
     entries: impl ExactSizeIterator<Item = (K, V)>,
-) -> Result<SortedMap<K, V>, MalformedRecord> {
+) -> Result<BTreeMap<K, V>, MalformedRecord> {
     let count = entries.len();
-    let map = Some(entries.collect::<SortedMap<_, _>>()).filter(|map| map.len() == count);
+    let map = Some(entries.collect::<BTreeMap<_, _>>()).filter(|map| map.len() == count);
     map.ok_or_else(|| MalformedRecord {
         kind: "streams group",
         reason: "it names something twice".to_owned(),

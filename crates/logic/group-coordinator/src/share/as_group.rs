@@ -1,7 +1,9 @@
 //! A share group as one of the groups of a shard.
 
+use std::collections::BTreeSet;
+
 use coordinator::Now;
-use types::{SortedSet, TopicName};
+use types::TopicName;
 use waits::{GroupWait, WaitingMember};
 
 use super::ShareGroup;
@@ -81,7 +83,7 @@ impl Group for ShareGroup {
         GroupAfterLeave::Continues
     }
 
-    fn topics_changed(&mut self, changed: &SortedSet<TopicName>) {
+    fn topics_changed(&mut self, changed: &BTreeSet<TopicName>) {
         self.is_refresh_due |= changed.iter().any(|topic| self.is_subscribed_to(topic));
     }
 

@@ -2,14 +2,15 @@
 //! partition is shared by equally many. Members keep what they have, as far as that allows.
 
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
-use types::{ColdSort, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{PartitionIndex, TopicIdPartition, Uuid};
 
 use super::Partitions;
 
 /// A member, as the assignor sees it.
 pub(super) struct Reader<'a> {
-    pub(super) topics: SortedSet<Uuid>,
+    pub(super) topics: BTreeSet<Uuid>,
     /// Its target so far.
     pub(super) target: &'a Partitions,
 }
@@ -17,10 +18,10 @@ pub(super) struct Reader<'a> {
 /// The target of each reader. If their subscriptions differ, each topic is shared on its own.
 pub(super) fn assign(readers: &[Reader<'_>], assignable: &Partitions) -> Vec<Partitions> {
     let mut targets = vec![Partitions::new(); readers.len()];
-    let topics: SortedSet<Uuid> = readers.iter().flat_map(|reader| &reader.topics).copied().collect();
+    let topics: BTreeSet<Uuid> = readers.iter().flat_map(|reader| &reader.topics).copied().collect();
     let pools = match readers.iter().all(|reader| reader.topics == topics) {
         true => vec![topics],
-        false => topics.into_iter().map(|topic| SortedSet::from([topic])).collect(),
+        false => topics.into_iter().map(|topic| BTreeSet::from([topic])).collect(),
     };
     for pool in pools {
         let places: Vec<usize> =
@@ -33,7 +34,7 @@ pub(super) fn assign(readers: &[Reader<'_>], assignable: &Partitions) -> Vec<Par
     targets
 }
 
-fn of_topics(partitions: &Partitions, topics: &SortedSet<Uuid>) -> Vec<TopicIdPartition> {
+fn of_topics(partitions: &Partitions, topics: &BTreeSet<Uuid>) -> Vec<TopicIdPartition> {
     let id = |topic_id, index| TopicIdPartition { topic_id, partition: PartitionIndex(index) };
     topics.iter().flat_map(|topic| partitions.range(id(*topic, 0)..=id(*topic, i32::MAX))).copied().collect()
 }
@@ -48,14 +49,14 @@ fn share(partitions: &[TopicIdPartition], had: &[Vec<TopicIdPartition>]) -> Vec<
     let places = sharing * partitions.len();
     // Those who had most get the places that cannot be divided evenly.
     let mut order: Vec<usize> = (0..had.len()).collect();
-    order.cold_sort_by_key(|member| Reverse(had[*member].len()));
+    order.sort_by_key(|member| Reverse(had[*member].len()));
     let quotas = order
         .into_iter()
         .enumerate()
         .map(|(rank, member)| (member, places / had.len() + usize::from(rank < places % had.len())));
-    let quotas: SortedMap<usize, usize> = quotas.collect();
+    let quotas: BTreeMap<usize, usize> = quotas.collect();
 
-    let mut loads: SortedMap<TopicIdPartition, usize> = partitions.iter().map(|it| (*it, 0)).collect();
+    let mut loads: BTreeMap<TopicIdPartition, usize> = partitions.iter().map(|it| (*it, 0)).collect();
     for (&member, &quota) in &quotas {
         for partition in &had[member] {
             if let Some(load) =
@@ -66,7 +67,7 @@ fn share(partitions: &[TopicIdPartition], had: &[Vec<TopicIdPartition>]) -> Vec<
             }
         }
     }
-    let mut open: SortedSet<_> =
+    let mut open: BTreeSet<_> =
         loads.into_iter().map(|(it, load)| (load, it)).filter(|(load, _)| *load < sharing).collect();
     for (target, quota) in targets.iter_mut().zip(quotas.into_values()) {
         // An open partition can only be the member's own if partitions are shared, and then it has two at most.

@@ -1,8 +1,9 @@
 //! The state of one share group. [`ShareGroup::apply`] is the only function that changes what is in the log.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{PartitionIndex, SortedMap, SortedSet, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 use super::Partitions;
 use crate::classic::EventContext;
@@ -17,7 +18,7 @@ pub(crate) struct ShareMetadata {
     pub(crate) rack_id: Option<String>,
     pub(crate) client_id: String,
     pub(crate) client_host: String,
-    pub(crate) topics: SortedSet<TopicName>,
+    pub(crate) topics: BTreeSet<TopicName>,
 }
 
 /// The epoch and the partitions of a member.
@@ -42,9 +43,9 @@ pub(crate) struct StatePartitions {
     pub(crate) initializing: Partitions,
     pub(crate) initialized: Partitions,
     /// Topics whose state may still be there.
-    pub(crate) deleting: SortedSet<Uuid>,
+    pub(crate) deleting: BTreeSet<Uuid>,
     /// The names of all these topics.
-    pub(crate) names: SortedMap<Uuid, TopicName>,
+    pub(crate) names: BTreeMap<Uuid, TopicName>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -61,8 +62,8 @@ pub struct ShareGroup {
     pub(super) id: GroupId,
     pub(super) epoch: GroupEpoch,
     pub(super) target_epoch: TargetEpoch,
-    pub(super) targets: SortedMap<MemberId, Arc<Partitions>>,
-    pub(super) members: SortedMap<MemberId, Member>,
+    pub(super) targets: BTreeMap<MemberId, Arc<Partitions>>,
+    pub(super) members: BTreeMap<MemberId, Member>,
     pub(super) state: Arc<StatePartitions>,
     // The fields below are not in the log.
     /// The next heartbeat compares the topics with the assignment and with `state`.
@@ -78,8 +79,8 @@ impl ShareGroup {
             id,
             epoch: GroupEpoch { epoch: 1, metadata_hash: 0 },
             target_epoch: TargetEpoch::INITIAL,
-            targets: SortedMap::new(),
-            members: SortedMap::new(),
+            targets: BTreeMap::new(),
+            members: BTreeMap::new(),
             state: Arc::default(),
             is_refresh_due: true,
             changing_until_ms: 0,
@@ -134,18 +135,13 @@ impl ShareGroup {
 }
 
 /// The topics to which these members subscribe.
-pub(super) fn topics_of<'a>(members: impl Iterator<Item = &'a Member>) -> SortedSet<TopicName> {
-    members
-        .flat_map(|member| &member.metadata.topics)
-        .collect::<SortedSet<_>>()
-        .into_iter()
-        .cloned()
-        .collect()
+pub(super) fn topics_of<'a>(members: impl Iterator<Item = &'a Member>) -> BTreeSet<TopicName> {
+    members.flat_map(|member| &member.metadata.topics).collect::<BTreeSet<_>>().into_iter().cloned().collect()
 }
 
 /// The partitions of each topic.
-pub fn by_topic(partitions: &Partitions) -> SortedMap<Uuid, Vec<PartitionIndex>> {
-    let mut topics = SortedMap::<_, Vec<_>>::new();
+pub fn by_topic(partitions: &Partitions) -> BTreeMap<Uuid, Vec<PartitionIndex>> {
+    let mut topics = BTreeMap::<_, Vec<_>>::new();
     partitions.iter().for_each(|it| topics.entry(it.topic_id).or_default().push(it.partition));
     topics
 }

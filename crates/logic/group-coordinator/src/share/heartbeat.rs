@@ -5,9 +5,10 @@
 //! 3. The member gets its target.
 //! 4. If partitions have no state yet, the caller is asked to initialize it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::{SortedSet, Uuid};
+use types::Uuid;
 
 use super::assignor::{self, Reader};
 use super::group::{Member, topics_of};
@@ -124,8 +125,8 @@ impl ShareGroup {
     }
 
     /// Whether the current target assignment lacks partitions with state of these topics.
-    fn has_unassigned(&self, topics: &SortedSet<Uuid>) -> bool {
-        let assigned: SortedSet<_> = self.targets.values().flat_map(|target| target.iter()).collect();
+    fn has_unassigned(&self, topics: &BTreeSet<Uuid>) -> bool {
+        let assigned: BTreeSet<_> = self.targets.values().flat_map(|target| target.iter()).collect();
         let mut wanted = self.state.initialized.iter().filter(|it| topics.contains(&it.topic_id));
         self.target_epoch.epoch >= self.epoch.epoch && wanted.any(|it| !assigned.contains(it))
     }
@@ -194,6 +195,6 @@ impl ShareGroup {
 }
 
 /// The existing topics to which a member subscribes.
-fn ids_of(metadata: &ShareMetadata, cluster: &ClusterView) -> SortedSet<Uuid> {
+fn ids_of(metadata: &ShareMetadata, cluster: &ClusterView) -> BTreeSet<Uuid> {
     metadata.topics.iter().filter_map(|name| cluster.topic(name)).map(|topic| topic.id).collect()
 }

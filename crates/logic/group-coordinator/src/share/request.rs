@@ -1,11 +1,13 @@
 //! Requests to share groups, their answers, and their settings.
 
-use types::{Offset, SortedMap, SortedSet, TopicIdPartition, TopicName, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{Offset, TopicIdPartition, TopicName, Uuid};
 
 use crate::consumer::NamedPartitions;
 
 /// Partitions, in the order of their topics' ids.
-pub type Partitions = SortedSet<TopicIdPartition>;
+pub type Partitions = BTreeSet<TopicIdPartition>;
 
 /// The settings of one share group. Times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +47,7 @@ pub struct ShareHeartbeat {
     /// `client.rack`.
     pub rack_id: Option<String>,
     /// The topics that it reads.
-    pub subscribed_topics: Option<SortedSet<TopicName>>,
+    pub subscribed_topics: Option<BTreeSet<TopicName>>,
     /// The client's id, as its request header says.
     pub client_id: String,
     /// The client's address, in Kafka's form `/127.0.0.1`.
@@ -71,7 +73,7 @@ pub struct StateInitialization {
     /// Fences the writers of earlier state.
     pub state_epoch: i32,
     /// Where each partition starts; −1 for `share.auto.offset.reset`.
-    pub start_offsets: SortedMap<TopicIdPartition, Offset>,
+    pub start_offsets: BTreeMap<TopicIdPartition, Offset>,
 }
 
 /// AlterShareGroupOffsets, for partitions that exist. It creates the group if there is none.
@@ -80,7 +82,7 @@ pub struct AlterShareOffsets {
     /// The group.
     pub group_id: String,
     /// Where each partition is to start.
-    pub start_offsets: SortedMap<TopicIdPartition, Offset>,
+    pub start_offsets: BTreeMap<TopicIdPartition, Offset>,
 }
 
 /// DeleteShareGroupOffsets, and the first step of DeleteGroups. The caller has to delete the state of the partitions in the answer.
@@ -90,7 +92,7 @@ pub struct DeleteShareOffsets {
     /// The group.
     pub group_id: String,
     /// `None` for all.
-    pub topics: Option<SortedSet<Uuid>>,
+    pub topics: Option<BTreeSet<Uuid>>,
 }
 
 /// The calls of the share coordinator that a group has asked for have ended.
@@ -101,7 +103,7 @@ pub struct StateChanged {
     /// Partitions whose state is initialized.
     pub initialized: Partitions,
     /// Topics whose state is deleted.
-    pub deleted: SortedSet<Uuid>,
+    pub deleted: BTreeSet<Uuid>,
 }
 
 /// Asks which partitions of the group with this id have state.
@@ -134,6 +136,6 @@ pub struct ShareMemberDescription {
     pub member_epoch: i32,
     pub client_id: String,
     pub client_host: String,
-    pub subscribed_topics: SortedSet<TopicName>,
+    pub subscribed_topics: BTreeSet<TopicName>,
     pub assignment: Vec<NamedPartitions>,
 }

@@ -1,5 +1,7 @@
+use std::collections::BTreeSet;
+
 use coordinator::{Ask, Shard};
-use types::{Offset, SortedSet, TopicName};
+use types::{Offset, TopicName};
 
 use super::*;
 use crate::consumer::fixture::Fixture;
@@ -15,7 +17,7 @@ fn request(member: &str, member_epoch: i32) -> ShareHeartbeat {
         member_id: member.to_owned(),
         member_epoch,
         rack_id: None,
-        subscribed_topics: (member_epoch == 0).then(|| SortedSet::from([TopicName::from("t")])),
+        subscribed_topics: (member_epoch == 0).then(|| BTreeSet::from([TopicName::from("t")])),
         client_id: member.to_owned(),
         client_host: "/127.0.0.1".to_owned(),
     }

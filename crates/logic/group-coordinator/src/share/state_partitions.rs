@@ -3,9 +3,10 @@
 //! A change has three steps: the group writes its intention, the caller calls the share coordinator, and the group writes the result.
 //! So the log names every partition that may have state. While a caller is at work, heartbeats begin no initialization.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{Offset, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{Offset, PartitionIndex, TopicIdPartition, Uuid};
 
 use super::{Partitions, ShareGroup, StateChanged, StateInitialization, StatePartitions};
 use crate::classic::EventContext;
@@ -19,15 +20,15 @@ impl StatePartitions {
     }
 
     /// A partition that was added to a topic which the group reads starts at its first record.
-    pub(super) fn start_offsets(&self, missing: Partitions) -> SortedMap<TopicIdPartition, Offset> {
-        let read: SortedSet<Uuid> = self.initialized.iter().map(|it| it.topic_id).collect();
+    pub(super) fn start_offsets(&self, missing: Partitions) -> BTreeMap<TopicIdPartition, Offset> {
+        let read: BTreeSet<Uuid> = self.initialized.iter().map(|it| it.topic_id).collect();
         missing.into_iter().map(|it| (it, Offset(if read.contains(&it.topic_id) { 0 } else { -1 }))).collect()
     }
 
     /// The existing topics that may have state. That of a deleted topic is removed by the share coordinator itself.
     fn topics(&self, cluster: &ClusterView) -> Vec<Topic> {
         let partitions = self.initializing.iter().chain(&self.initialized);
-        let ids: SortedSet<Uuid> =
+        let ids: BTreeSet<Uuid> =
             partitions.map(|it| it.topic_id).chain(self.deleting.iter().copied()).collect();
         ids.into_iter().filter_map(|id| cluster.topic(&cluster.topic_name(id)?)).collect()
     }
@@ -41,7 +42,7 @@ impl ShareGroup {
 
     pub(super) fn begin_initialization(
         &mut self,
-        start_offsets: SortedMap<TopicIdPartition, Offset>,
+        start_offsets: BTreeMap<TopicIdPartition, Offset>,
         context: &mut EventContext<'_>,
     ) -> StateInitialization {
         self.begin_change(context, |state| {
@@ -56,7 +57,7 @@ impl ShareGroup {
     /// Returns the partitions whose state has to be deleted; `asked` is `None` for all topics.
     pub(super) fn begin_deletion(
         &mut self,
-        asked: Option<&SortedSet<Uuid>>,
+        asked: Option<&BTreeSet<Uuid>>,
         context: &mut EventContext<'_>,
     ) -> Partitions {
         let mut topics = self.state.topics(context.topics.cluster());

@@ -1,9 +1,10 @@
 //! The second half of handling a heartbeat: moves the member one step towards its target assignment, and builds the response.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::Token;
-use types::{SortedMap, TopicName};
+use types::TopicName;
 use waits::{TopicsFault, UnfitTopics};
 
 use super::layout::Layout;
@@ -128,7 +129,7 @@ impl StreamsGroup {
         let of_member = |(id, member): (&MemberId, &Arc<StreamsMember>)| {
             let endpoint = member.endpoint.clone()?;
             let [active, standby] = [true, false].map(|is_active| {
-                let mut topics = SortedMap::<TopicName, Vec<i32>>::new();
+                let mut topics = BTreeMap::<TopicName, Vec<i32>>::new();
                 for (_, task) in
                     self.assignment_of(id).assigned.keys().filter(|it| (it.0 == Role::Active) == is_active)
                 {

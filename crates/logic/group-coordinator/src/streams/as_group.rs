@@ -1,7 +1,9 @@
 //! The implementation of the trait `Group`, which lets a coordinator shard treat streams groups the same way as other kinds of groups.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::Now;
-use types::{SortedMap, SortedSet, TopicName};
+use types::TopicName;
 
 use super::{Role, StreamsGroup, Task};
 use crate::GroupError;
@@ -70,7 +72,7 @@ impl Group for StreamsGroup {
         GroupAfterLeave::Continues
     }
 
-    fn topics_changed(&mut self, changed: &SortedSet<TopicName>) {
+    fn topics_changed(&mut self, changed: &BTreeSet<TopicName>) {
         if self.topology.iter().flat_map(|it| it.required_topics()).any(|topic| changed.contains(topic)) {
             self.layout = None;
         }
@@ -157,8 +159,7 @@ impl StreamsGroup {
             return Ok(());
         }
         let parts = self.topology.iter().flat_map(|it| &it.subtopologies);
-        let readers: SortedMap<_, _> =
-            parts.flat_map(|it| it.inputs().map(|topic| (topic, &it.id))).collect();
+        let readers: BTreeMap<_, _> = parts.flat_map(|it| it.inputs().map(|topic| (topic, &it.id))).collect();
         let since = |offset: &CommitOffset| {
             let subtopology = (*readers.get(&offset.partition.topic)?).clone();
             let active = (Role::Active, Task { subtopology, partition: offset.partition.partition.0 });

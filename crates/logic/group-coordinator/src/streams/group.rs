@@ -1,10 +1,11 @@
 //! The state of one streams group. Only [`StreamsGroup::apply`] changes the fields that are stored in the log.
 
+use std::collections::BTreeMap;
 use std::mem::replace;
 use std::sync::Arc;
 
 use coordinator::Token;
-use types::{SortedMap, TopicName};
+use types::TopicName;
 
 use super::layout::Layout;
 use super::member::{Session, StreamsMember, TaskAssignment, UNASSIGNED};
@@ -25,7 +26,7 @@ pub(crate) struct StreamsEpoch {
     pub(crate) metadata_hash: i64,
     /// The topology epoch if all topics of the topology exist with the right partition counts; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
-    pub(crate) assignment_configs: SortedMap<String, String>,
+    pub(crate) assignment_configs: BTreeMap<String, String>,
     /// Kafka stores topology descriptions through a plug-in, and records two topology epochs about it: the epoch whose description the
     /// plug-in has stored, and the epoch whose description it has refused. Milena preserves both numbers, but does not use them.
     pub(crate) description_epochs: (i32, i32),
@@ -36,7 +37,7 @@ impl StreamsEpoch {
         epoch: 1,
         metadata_hash: 0,
         validated_topology_epoch: -1,
-        assignment_configs: SortedMap::new(),
+        assignment_configs: BTreeMap::new(),
         description_epochs: (-1, -1),
     };
 
@@ -51,20 +52,20 @@ pub struct StreamsGroup {
     pub(super) id: GroupId,
     pub(super) epoch: StreamsEpoch,
     pub(super) topology: Option<Arc<Topology>>,
-    pub(super) members: SortedMap<MemberId, Arc<StreamsMember>>,
+    pub(super) members: BTreeMap<MemberId, Arc<StreamsMember>>,
     pub(super) target_epoch: TargetEpoch,
-    pub(super) targets: SortedMap<MemberId, Arc<Tasks>>,
-    pub(super) assignments: SortedMap<MemberId, Arc<TaskAssignment>>,
+    pub(super) targets: BTreeMap<MemberId, Arc<Tasks>>,
+    pub(super) assignments: BTreeMap<MemberId, Arc<TaskAssignment>>,
     /// For each task, the members that hold the task, including members that are revoking the task. Derived from `assignments`.
-    holders: SortedMap<Task, Vec<(Role, MemberId)>>,
+    holders: BTreeMap<Task, Vec<(Role, MemberId)>>,
     // The fields below are not stored in the log. Their times are on the monotonic clock (`Now::uptime_ms`).
-    pub(super) sessions: SortedMap<MemberId, Session>,
+    pub(super) sessions: BTreeMap<MemberId, Session>,
     /// The cached layout; cleared when a topic of the topology changes.
     pub(super) layout: Option<Arc<Layout>>,
     /// When the creation of internal topics may be tried again.
     pub(super) create_at_ms: i64,
     /// For each internal topic that could not be created, the reason of the last failure.
-    pub(super) not_created: SortedMap<TopicName, String>,
+    pub(super) not_created: BTreeMap<TopicName, String>,
     /// The end of the initial rebalance delay, during which a group that was empty waits for more members.
     pub(super) delayed_until_ms: i64,
     /// While an assignment job runs: the token of the heartbeat that waits for the job, and the time at which the job began.
@@ -86,15 +87,15 @@ impl StreamsGroup {
             id,
             epoch: StreamsEpoch::INITIAL,
             topology: None,
-            members: SortedMap::new(),
+            members: BTreeMap::new(),
             target_epoch: TargetEpoch::INITIAL,
-            targets: SortedMap::new(),
-            assignments: SortedMap::new(),
-            holders: SortedMap::new(),
-            sessions: SortedMap::new(),
+            targets: BTreeMap::new(),
+            assignments: BTreeMap::new(),
+            holders: BTreeMap::new(),
+            sessions: BTreeMap::new(),
             layout: None,
             create_at_ms: 0,
-            not_created: SortedMap::new(),
+            not_created: BTreeMap::new(),
             delayed_until_ms: 0,
             assigning: None,
             moves: Moves::default(),
@@ -170,7 +171,7 @@ impl StreamsGroup {
     }
 }
 
-fn set<T>(map: &mut SortedMap<MemberId, T>, id: MemberId, value: Option<T>) -> Option<T> {
+fn set<T>(map: &mut BTreeMap<MemberId, T>, id: MemberId, value: Option<T>) -> Option<T> {
     match value {
         Some(value) => map.insert(id, value),
         None => map.remove(&id),

@@ -10,10 +10,11 @@
 //! no tasks if an existing internal topic does not have the computed number of partitions. With another order, Milena could reject the
 //! internal topics that Kafka has created, and vice versa.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use types::TopicName;
 use types::java_order::{HashOrder, hash_of_text};
-use types::{SortedMap, SortedSet, TopicName};
 use waits::TopicsFault;
 
 use super::request::Refusal;
@@ -29,14 +30,14 @@ const INPUTS_MAX: i64 = 1_000_000;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Layout {
     /// The layout of each subtopology, by id. Empty if source topics are missing or partition counts conflict.
-    pub(super) parts: SortedMap<Arc<str>, SubtopologyLayout>,
+    pub(super) parts: BTreeMap<Arc<str>, SubtopologyLayout>,
     /// The partition count of each internal topic.
-    pub(super) partitions: SortedMap<TopicName, i32>,
+    pub(super) partitions: BTreeMap<TopicName, i32>,
     /// The internal topics to create.
     pub(super) missing: Vec<InternalTopic>,
     /// The reason why no tasks can be assigned, and the affected topics. Each topic comes with a remark for the status message, such as
     /// `partitions: 3, needed: 4`. The remark may be empty.
-    pub(super) fault: Option<(TopicsFault, SortedMap<TopicName, String>)>,
+    pub(super) fault: Option<(TopicsFault, BTreeMap<TopicName, String>)>,
 }
 
 /// The layout of a subtopology.
@@ -45,12 +46,12 @@ pub(super) struct SubtopologyLayout {
     pub(super) tasks: i32,
     pub(super) is_stateful: bool,
     /// The partition count of each topic that the subtopology reads.
-    pub(super) inputs: SortedMap<TopicName, i32>,
+    pub(super) inputs: BTreeMap<TopicName, i32>,
 }
 
 enum Undecided {
     Invalid(String),
-    Fault(TopicsFault, SortedMap<TopicName, String>),
+    Fault(TopicsFault, BTreeMap<TopicName, String>),
 }
 
 impl Layout {
@@ -61,7 +62,7 @@ impl Layout {
         let order =
             HashOrder::of_map_grown_to(all.len()).order_by_hash(all.iter().map(|it| hash_of_text(&it.id)));
         let all: Vec<_> = order.into_iter().map(|at| &all[at]).collect();
-        match (PartitionCounts { cluster, decided: SortedMap::new() }).lay_out(&all) {
+        match (PartitionCounts { cluster, decided: BTreeMap::new() }).lay_out(&all) {
             Ok(layout) => Ok(layout),
             Err(Undecided::Fault(fault, topics)) => {
                 Ok(Self { fault: Some((fault, topics)), ..Self::default() })
@@ -90,7 +91,7 @@ impl Layout {
 /// The partition counts of existing topics, and the counts decided so far for internal topics.
 struct PartitionCounts<'a> {
     cluster: &'a ClusterView,
-    decided: SortedMap<TopicName, i32>,
+    decided: BTreeMap<TopicName, i32>,
 }
 
 impl PartitionCounts<'_> {
@@ -105,7 +106,7 @@ impl PartitionCounts<'_> {
         }
         self.size_repartition_topics(all)?;
         self.copartition(all)?;
-        let parts: SortedMap<_, _> = all.iter().map(|it| (it.id.clone(), self.part(it))).collect();
+        let parts: BTreeMap<_, _> = all.iter().map(|it| (it.id.clone(), self.part(it))).collect();
         let inputs = parts.values().map(|part| i64::from(part.tasks) * part.inputs.len() as i64);
         if inputs.sum::<i64>() > INPUTS_MAX {
             return Err(Undecided::Invalid(format!("the topology reads more than {INPUTS_MAX} partitions")));
@@ -114,8 +115,8 @@ impl PartitionCounts<'_> {
             self.decided
                 .extend(it.changelog_topics.iter().map(|topic| (topic.name.clone(), parts[&it.id].tasks)));
         }
-        let mut partitions = SortedMap::new();
-        let mut missing = SortedMap::new();
+        let mut partitions = BTreeMap::new();
+        let mut missing = BTreeMap::new();
         for topic in all.iter().flat_map(|it| it.internal_topics()) {
             let needed = if topic.partitions == 0 { self.decided[&topic.name] } else { topic.partitions };
             partitions.insert(topic.name.clone(), needed);
@@ -143,14 +144,14 @@ impl PartitionCounts<'_> {
     /// - If no input has a known count, the subtopology waits for a later round.
     /// - Otherwise the subtopology passes on the largest known count. This is final, even if another input later gets a larger count.
     fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
-        let mut readers = SortedMap::<_, Vec<_>>::new();
+        let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
             for topic in &subtopology.repartition_source_topics {
                 readers.entry(&topic.name).or_default().push(at);
                 self.decided.extend((topic.partitions != 0).then(|| (topic.name.clone(), topic.partitions)));
             }
         }
-        let mut visits: SortedSet<(usize, usize)> = (0..all.len()).map(|at| (0, at)).collect();
+        let mut visits: BTreeSet<(usize, usize)> = (0..all.len()).map(|at| (0, at)).collect();
         let mut has_decided = vec![false; all.len()];
         while let Some((round, at)) = visits.pop_first() {
             if has_decided[at] {
@@ -184,8 +185,8 @@ impl PartitionCounts<'_> {
     /// Kafka does the same.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
-        let repartitions: SortedSet<_> = internal().map(|it| &it.name).collect();
-        let fixed: SortedSet<_> = internal().filter(|it| it.partitions != 0).map(|it| &it.name).collect();
+        let repartitions: BTreeSet<_> = internal().map(|it| &it.name).collect();
+        let fixed: BTreeSet<_> = internal().filter(|it| it.partitions != 0).map(|it| &it.name).collect();
         let mut of_fixed = None;
         for group in
             all.iter().flat_map(|it| it.copartition_groups.iter().filter_map(|group| it.copartitioned(group)))
@@ -208,7 +209,7 @@ impl PartitionCounts<'_> {
 
     /// The partition count that all `topics` have in common; `None` if `topics` is empty. Fails with `PartitionsDiffer` if the counts
     /// differ.
-    fn common(&self, topics: &SortedSet<&TopicName>) -> Result<Option<i32>, Undecided> {
+    fn common(&self, topics: &BTreeSet<&TopicName>) -> Result<Option<i32>, Undecided> {
         let first = topics.first().map(|topic| self.of(topic));
         if topics.iter().all(|topic| Some(self.of(topic)) == first) {
             return Ok(first);
@@ -219,7 +220,7 @@ impl PartitionCounts<'_> {
     }
 
     fn part(&self, subtopology: &Subtopology) -> SubtopologyLayout {
-        let inputs: SortedMap<_, _> =
+        let inputs: BTreeMap<_, _> =
             subtopology.inputs().map(|topic| (topic.clone(), self.of(topic))).collect();
         let tasks = inputs.values().copied().fold(0, i32::max);
         SubtopologyLayout { tasks, is_stateful: !subtopology.changelog_topics.is_empty(), inputs }
@@ -234,6 +235,6 @@ impl PartitionCounts<'_> {
     }
 }
 
-fn without_remarks<'a>(topics: impl Iterator<Item = &'a TopicName>) -> SortedMap<TopicName, String> {
+fn without_remarks<'a>(topics: impl Iterator<Item = &'a TopicName>) -> BTreeMap<TopicName, String> {
     topics.map(|topic| (topic.clone(), String::new())).collect()
 }

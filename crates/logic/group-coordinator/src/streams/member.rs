@@ -1,9 +1,9 @@
 //! A member: one thread of an instance of the application.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::Token;
-use types::SortedMap;
 
 use super::task::{Role, Task, TaskOffsets};
 use crate::timers::Alarm;
@@ -28,7 +28,7 @@ pub struct StreamsMember {
     /// The member's `application.server`.
     pub endpoint: Option<Endpoint>,
     /// The member's `client.tag.*` settings.
-    pub client_tags: SortedMap<String, String>,
+    pub client_tags: BTreeMap<String, String>,
 }
 
 /// Where an instance answers interactive queries.
@@ -41,7 +41,7 @@ pub struct Endpoint {
 }
 
 /// The tasks of a member. Each active task maps to the member epoch in which the task was assigned. Standby and warm-up tasks map to 0.
-pub(crate) type HeldTasks = SortedMap<(Role, Task), i32>;
+pub(crate) type HeldTasks = BTreeMap<(Role, Task), i32>;
 
 /// How far a member has come towards its target assignment. The numeric values of the variants are stored in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,9 @@
 //! A heartbeat and its answer, as domain types.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use types::{SortedMap, TopicName};
+use types::TopicName;
 
 use super::member::Endpoint;
 use super::task::{TaskOffsets, Tasks};
@@ -40,7 +41,7 @@ pub struct StreamsHeartbeat {
     /// The member's `application.server`.
     pub endpoint: Option<Endpoint>,
     /// The member's `client.tag.*` settings.
-    pub client_tags: Option<SortedMap<String, String>>,
+    pub client_tags: Option<BTreeMap<String, String>>,
     /// For each task, the sum of the changelog offsets that the member's local state has reached.
     pub offsets: Option<Arc<TaskOffsets>>,
     /// For each task, the sum of the end offsets of the task's changelogs.
@@ -124,7 +125,7 @@ pub struct TopicsNotCreated {
     /// The group.
     pub group_id: String,
     /// For each topic, why the topic was not created.
-    pub reasons: SortedMap<TopicName, String>,
+    pub reasons: BTreeMap<TopicName, String>,
 }
 
 /// Why a request to a streams group is refused.

@@ -1,6 +1,6 @@
 //! The settings of a streams group.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 /// The effective settings of a streams group. A setting that the group does not override comes from the broker's `group.streams.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ impl StreamsGroupSettings {
     ///
     /// Kafka does not know the key for warm-ups. When its coordinator takes over, it therefore finds changed settings and raises the group
     /// epoch, so that each member goes on to its target. Otherwise a member could keep the tasks that a warm-up has held back.
-    pub(super) fn assignment_configs(&self) -> SortedMap<String, String> {
+    pub(super) fn assignment_configs(&self) -> BTreeMap<String, String> {
         let standbys = ("num.standby.replicas".to_owned(), self.standby_replicas.to_string());
         let tags = (!self.rack_tags.is_empty())
             .then(|| ("rack.aware.assignment.tags".to_owned(), self.rack_tags.join(",")));

@@ -1,8 +1,7 @@
 //! Tasks, and the roles in which a member can have a task.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 /// A Kafka Streams task. A task processes one partition of each input topic of a subtopology. All these partitions have the same index.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,10 +29,10 @@ impl Role {
 }
 
 /// The tasks of a member.
-pub type Tasks = SortedSet<(Role, Task)>;
+pub type Tasks = BTreeSet<(Role, Task)>;
 
 /// For each task, the sum of offsets in its changelog topics.
-pub type TaskOffsets = SortedMap<Task, i64>;
+pub type TaskOffsets = BTreeMap<Task, i64>;
 
 /// The tasks with this role, as a list of partitions for each subtopology. `tasks` has to be sorted.
 pub fn by_subtopology<'a>(

@@ -1,8 +1,9 @@
 //! The topology of an application: the topics that each subtopology reads and writes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{SortedMap, SortedSet, TopicName};
+use types::TopicName;
 
 /// A topology. The entries of each list keep the order in which the client has sent them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -66,7 +67,7 @@ impl Topology {
     }
 
     /// The subtopologies by their ids.
-    pub(crate) fn by_id(&self) -> SortedMap<&str, &Subtopology> {
+    pub(crate) fn by_id(&self) -> BTreeMap<&str, &Subtopology> {
         self.subtopologies.iter().map(|it| (&*it.id, it)).collect()
     }
 
@@ -93,7 +94,7 @@ impl Subtopology {
     }
 
     /// The topics of a copartition group; `None` if an index is out of range.
-    pub(super) fn copartitioned(&self, group: &CopartitionGroup) -> Option<SortedSet<&TopicName>> {
+    pub(super) fn copartitioned(&self, group: &CopartitionGroup) -> Option<BTreeSet<&TopicName>> {
         let source = |at: &i16| self.source_topics.get(usize::try_from(*at).ok()?);
         let internal = |at: &i16| Some(&self.repartition_source_topics.get(usize::try_from(*at).ok()?)?.name);
         group
@@ -123,6 +124,6 @@ impl Subtopology {
 }
 
 fn repeats<T: Ord>(mut items: impl Iterator<Item = T>) -> bool {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     items.any(|item| !seen.insert(item))
 }

@@ -9,9 +9,8 @@
 //!
 //! Task moves are not stored in the log. A new coordinator finds the moves by comparing the target with the current assignments.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::layout::Layout;
 use super::{Role, StreamsGroup, StreamsGroupSettings, Task, Tasks};
@@ -24,7 +23,7 @@ use crate::timers::MemberId;
 /// The stateful tasks that the target assignment moves to another process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Moves {
-    pub(super) by_task: SortedMap<Task, Move>,
+    pub(super) by_task: BTreeMap<Task, Move>,
     /// Whether `by_task` is up to date: no member and no target has changed since `find_moves` ran.
     pub(super) is_current: bool,
 }

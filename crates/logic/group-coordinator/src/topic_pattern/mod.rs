@@ -4,10 +4,11 @@
 #[cfg(test)]
 mod golden_test;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coordinator::pattern::{Alphabet, Pattern};
-use types::{SortedMap, SortedSet, TopicName};
+use types::TopicName;
 
 pub use coordinator::pattern::PatternError;
 
@@ -34,10 +35,10 @@ impl TopicPattern {
 pub fn matching_topics<'a>(
     patterns: impl IntoIterator<Item = &'a Arc<str>>,
     topics: impl Iterator<Item = TopicName>,
-) -> SortedMap<Arc<str>, SortedSet<TopicName>> {
-    let mut found: Vec<(&Arc<str>, Option<TopicPattern>, SortedSet<TopicName>)> = patterns
+) -> BTreeMap<Arc<str>, BTreeSet<TopicName>> {
+    let mut found: Vec<(&Arc<str>, Option<TopicPattern>, BTreeSet<TopicName>)> = patterns
         .into_iter()
-        .map(|pattern| (pattern, TopicPattern::compile(pattern).ok(), SortedSet::new()))
+        .map(|pattern| (pattern, TopicPattern::compile(pattern).ok(), BTreeSet::new()))
         .collect();
     for topic in topics {
         for (_, pattern, matching) in &mut found {

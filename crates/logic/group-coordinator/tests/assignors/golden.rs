@@ -1,12 +1,13 @@
 //! Random groups over some generations, with the assignments of Kafka 4.4.0's assignors:
 //! `conformance/golden/groups/TargetAssignments.java` explains the lines.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use group_coordinator::assignors::{
     Assignment, GroupSpec, MemberSpec, ServerAssignor, Subscription, TopicAssignment, TopicSpec,
 };
-use types::{PartitionIndex, SortedMap, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 const LINES: &str = include_str!("../../testdata/target-assignments.tsv");
 
@@ -64,7 +65,7 @@ fn groups_are_shared_out_as_kafka_shares_them_out() {
         });
         let group = GroupSpec {
             members: parts(columns[3], ' ').map(|text| member(text, &ids)).collect(),
-            patterns: patterns.collect::<SortedMap<_, _>>(),
+            patterns: patterns.collect::<BTreeMap<_, _>>(),
             topics: topics.into_iter().collect(),
         };
         let assignor = ServerAssignor::by_name(columns[0]).expect("an assignor");

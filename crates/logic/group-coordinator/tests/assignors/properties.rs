@@ -1,12 +1,13 @@
 //! Invariants of assignors for every group: each partition is assigned once, to a subscriber, as evenly as possible,
 //! and nothing moves unnecessarily.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use group_coordinator::assignors::{
     Assignment, GroupSpec, MemberSpec, ServerAssignor, Subscription, TopicAssignment, TopicSpec,
 };
-use types::{PartitionIndex, SortedMap, SortedSet, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 /// A small random number generator, the same in each run.
 struct Random(u64);
@@ -18,7 +19,7 @@ impl Random {
     }
 }
 
-fn topics(random: &mut Random) -> SortedMap<TopicName, TopicSpec> {
+fn topics(random: &mut Random) -> BTreeMap<TopicName, TopicSpec> {
     let count = 1 + random.below(6);
     (0..count)
         .map(|number| {
@@ -50,7 +51,7 @@ fn group(random: &mut Random, is_homogeneous: bool) -> GroupSpec {
         member(number, &Arc::new(Subscription { names, pattern: None }))
     });
     let members = members.collect();
-    GroupSpec { members, patterns: SortedMap::new(), topics }
+    GroupSpec { members, patterns: BTreeMap::new(), topics }
 }
 
 fn settle(assignor: ServerAssignor, group: &mut GroupSpec) {
@@ -63,7 +64,7 @@ fn settle(assignor: ServerAssignor, group: &mut GroupSpec) {
 /// Each partition of each subscribed topic is assigned to one of its subscribers.
 fn check_each_once(group: &GroupSpec) {
     for (name, topic) in &group.topics {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut subscribers = 0;
         for member in &group.members {
             let subscribes = member.subscription.names.contains(name);
@@ -120,7 +121,7 @@ fn a_uniform_assignment_is_even_and_what_can_stay_stays() {
         settle(ServerAssignor::Uniform, &mut group);
         assert!(is_even(&loads(&group)), "{:?}", loads(&group));
         for (member, before) in group.members.iter().zip(&before) {
-            let had: SortedSet<_> = before.iter().collect();
+            let had: BTreeSet<_> = before.iter().collect();
             let gained = member.target.iter().filter(|partition| !had.contains(partition)).count();
             assert_eq!(gained, 0, "{} gained", member.member_id);
         }

@@ -1,6 +1,8 @@
 //! A consumer like real clients: it joins, revokes partitions before it reports this, commits what it has read. With
 //! the classic protocol, it revokes everything before it joins again.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use group_coordinator::assignors::{Assignment, TopicAssignment};
 use group_coordinator::classic::{
@@ -14,12 +16,12 @@ use group_coordinator::{Cluster, GroupError, GroupReply, GroupRequest};
 use protocol::records::consumer_protocol_assignment as assignment;
 use protocol::records::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use protocol::{Reader, Writer};
-use types::{Offset, PartitionIndex, SortedMap, SortedSet, TopicName, TopicPartition, Uuid};
+use types::{Offset, PartitionIndex, TopicName, TopicPartition, Uuid};
 
 use crate::groups::cluster::Topics;
 
 /// A partition from a client's point of view.
-pub type Owned = SortedMap<(Uuid, PartitionIndex), Position>;
+pub type Owned = BTreeMap<(Uuid, PartitionIndex), Position>;
 
 /// How far a client has read a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +55,7 @@ pub struct Client {
     pub epoch: i32,
     pub owned: Owned,
     /// Its assignment; it revokes other partitions when it can.
-    pub target: SortedSet<(Uuid, PartitionIndex)>,
+    pub target: BTreeSet<(Uuid, PartitionIndex)>,
     plan: Plan,
     /// The topics that it joined for.
     joined_for: Vec<TopicName>,
@@ -87,7 +89,7 @@ impl Client {
             member_id: String::new(),
             epoch: 0,
             owned: Owned::new(),
-            target: SortedSet::new(),
+            target: BTreeSet::new(),
             plan: Plan::Join,
             joined_for: Vec::new(),
             starts: 0,
@@ -377,7 +379,7 @@ impl Client {
         self.epoch = joined.generation;
         // The leader assigns all partitions in turn.
         let members: Vec<_> = joined.members.into_iter().map(|member| member.member_id).collect();
-        let mut shares = vec![SortedMap::<String, Vec<i32>>::new(); members.len()];
+        let mut shares = vec![BTreeMap::<String, Vec<i32>>::new(); members.len()];
         if !members.is_empty() {
             for topic in self.topics.iter().filter_map(|topic| cluster.topic(topic)) {
                 for partition in 0..topic.partitions {
@@ -386,7 +388,7 @@ impl Client {
                 }
             }
         }
-        let share = |(member, share): (String, SortedMap<String, Vec<i32>>)| {
+        let share = |(member, share): (String, BTreeMap<String, Vec<i32>>)| {
             let topic = |(topic, partitions)| assignment::TopicPartition { topic, partitions };
             let assigned_partitions = share.into_iter().map(topic).collect();
             let mut writer = Writer::new();
@@ -404,7 +406,7 @@ fn fresh(name: &str) -> u64 {
 }
 
 fn assignment_of<'a>(partitions: impl Iterator<Item = &'a (Uuid, PartitionIndex)>) -> Assignment {
-    let mut by_topic = SortedMap::<Uuid, Vec<PartitionIndex>>::new();
+    let mut by_topic = BTreeMap::<Uuid, Vec<PartitionIndex>>::new();
     for (topic, partition) in partitions {
         by_topic.entry(*topic).or_default().push(*partition);
     }

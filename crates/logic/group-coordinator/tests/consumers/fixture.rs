@@ -1,12 +1,14 @@
 //! A coordinator that crashes, jobs that are slow or lost, and clients that are killed and paused; one seed is one run.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::Token;
 use group_coordinator::consumer::{AssignmentJob, ConsumerHeartbeatReply, ConsumerSettings, ResolveTopics};
 use group_coordinator::topic_pattern::matching_topics;
 use group_coordinator::{GroupReply, GroupRequest, GroupSettings, GroupShard};
 use io::Entropy;
 use testkit::coordinator::FaultyCoordinator;
-use types::{LeaderEpoch, SortedMap, SortedSet};
+use types::LeaderEpoch;
 
 use crate::consumers::client::{Asked, Client};
 use crate::consumers::invariants::{History, a_request_is_answered_once, member_epochs_never_regress};
@@ -32,14 +34,14 @@ pub struct Fixture {
     pub history: History,
     /// Whether there are faults.
     pub has_faults: bool,
-    answered: SortedSet<Token>,
+    answered: BTreeSet<Token>,
     /// The sender and kind of each request; no sender if the client does not wait for the response.
-    waiting: SortedMap<Token, (Option<usize>, Asked)>,
+    waiting: BTreeMap<Token, (Option<usize>, Asked)>,
     /// Jobs, their end, and the requests that wait for them.
     jobs: Vec<(i64, Box<AssignmentJob>, Option<usize>, Asked)>,
     /// Pattern jobs, and their end.
     patterns: Vec<(i64, ResolveTopics)>,
-    paused_until_ms: SortedMap<usize, i64>,
+    paused_until_ms: BTreeMap<usize, i64>,
 }
 
 impl Fixture {
@@ -54,11 +56,11 @@ impl Fixture {
             cluster,
             history: History::default(),
             has_faults: true,
-            answered: SortedSet::new(),
-            waiting: SortedMap::new(),
+            answered: BTreeSet::new(),
+            waiting: BTreeMap::new(),
             jobs: Vec::new(),
             patterns: Vec::new(),
-            paused_until_ms: SortedMap::new(),
+            paused_until_ms: BTreeMap::new(),
         };
         fixture.coordinator.runtime.lead(LeaderEpoch(0));
         fixture.effects();
@@ -66,8 +68,8 @@ impl Fixture {
     }
 
     /// The clients of each group.
-    pub fn groups(&self) -> SortedMap<&str, Vec<&Client>> {
-        let mut groups = SortedMap::<_, Vec<_>>::new();
+    pub fn groups(&self) -> BTreeMap<&str, Vec<&Client>> {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
         for client in &self.clients {
             groups.entry(&*client.group).or_default().push(client);
         }

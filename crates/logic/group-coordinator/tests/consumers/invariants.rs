@@ -1,9 +1,11 @@
 //! The invariants.
 
+use std::collections::BTreeMap;
+
 use coordinator::Token;
 use group_coordinator::consumer::ConsumerGroupDescription;
 use group_coordinator::{Cluster, GroupShard};
-use types::{Offset, PartitionIndex, SortedMap, TopicPartition, Uuid};
+use types::{Offset, PartitionIndex, TopicPartition, Uuid};
 
 use crate::consumers::client::{Asked, Client};
 use crate::consumers::fixture::Fixture;
@@ -12,8 +14,8 @@ use crate::consumers::fixture::Fixture;
 #[derive(Debug, Default)]
 pub struct History {
     /// The last epoch that each incarnation of a member received.
-    epochs: SortedMap<String, i32>,
-    committed: SortedMap<(String, TopicPartition), Offset>,
+    epochs: BTreeMap<String, i32>,
+    committed: BTreeMap<(String, TopicPartition), Offset>,
 }
 
 /// The epoch of a member never decreases, except when it joins again.
@@ -36,7 +38,7 @@ pub fn no_partition_has_two_owners(fixture: &Fixture) {
     let Some(shard) = fixture.coordinator.runtime.shard() else { return };
     for (group_id, clients) in fixture.groups() {
         let Some(described) = describe(shard, group_id) else { continue };
-        let mut owners = SortedMap::<(Uuid, PartitionIndex), &str>::new();
+        let mut owners = BTreeMap::<(Uuid, PartitionIndex), &str>::new();
         for member in &described.members {
             let partitions = member
                 .assignment
@@ -47,7 +49,7 @@ pub fn no_partition_has_two_owners(fixture: &Fixture) {
                 assert_eq!(other, None, "{partition:?} is {}'s, too", member.member_id);
             }
         }
-        let mut readers = SortedMap::<(Uuid, PartitionIndex), &Client>::new();
+        let mut readers = BTreeMap::<(Uuid, PartitionIndex), &Client>::new();
         let is_member =
             |client: &&&Client| described.members.iter().any(|it| it.member_id == client.member_id);
         for client in clients.iter().filter(is_member).filter(|client| client.epoch > 0 && !client.is_classic)
@@ -134,6 +136,6 @@ fn classic_state(shard: &GroupShard, group_id: &str) -> Option<(&'static str, us
 }
 
 /// A request is answered once.
-pub fn a_request_is_answered_once(answered: &mut types::SortedSet<Token>, token: Token) {
+pub fn a_request_is_answered_once(answered: &mut std::collections::BTreeSet<Token>, token: Token) {
     assert!(answered.insert(token), "{token:?} is answered twice");
 }

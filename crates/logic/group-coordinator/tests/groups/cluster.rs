@@ -1,21 +1,22 @@
 //! The cluster of a scenario: topics whose partitions alternate between two brokers, each in its own rack.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use group_coordinator::consumer::ConsumerGroupSettings;
 use group_coordinator::streams::StreamsGroupSettings;
 use group_coordinator::{Cluster, ClusterView, GroupRequest, Topic};
-use types::{PartitionIndex, SortedMap, SortedSet, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 /// The current topics.
 #[derive(Clone, Debug)]
 pub struct Topics {
     version: i64,
-    topics: SortedMap<TopicName, Topic>,
+    topics: BTreeMap<TopicName, Topic>,
     /// Ids are numbered from 1; ids of deleted topics are not reused.
     last_id: u64,
     /// Names of deleted topics, with a tilde at the end.
-    gone: SortedMap<Uuid, TopicName>,
+    gone: BTreeMap<Uuid, TopicName>,
     pub settings: ConsumerGroupSettings,
     pub streams: StreamsGroupSettings,
 }
@@ -25,9 +26,9 @@ impl Default for Topics {
         let settings = ConsumerGroupSettings::DEFAULT;
         Self {
             version: -1,
-            topics: SortedMap::new(),
+            topics: BTreeMap::new(),
             last_id: 0,
-            gone: SortedMap::new(),
+            gone: BTreeMap::new(),
             settings,
             streams: StreamsGroupSettings::DEFAULT,
         }
@@ -37,7 +38,7 @@ impl Default for Topics {
 impl Topics {
     /// Creates topics or adds partitions; without partitions, deletes a topic. Returns the event for the shards.
     pub fn change<'a>(&mut self, changes: impl Iterator<Item = (&'a str, Option<i32>)>) -> GroupRequest {
-        let mut changed = SortedSet::new();
+        let mut changed = BTreeSet::new();
         let mut has_new_topics = false;
         for (name, partitions) in changes {
             let name = TopicName::from(name);

@@ -1,10 +1,12 @@
 //! A coordinator that crashes, and clients that are killed and paused; one seed is one run.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::Token;
 use group_coordinator::{GroupReply, GroupRequest, GroupShard};
 use io::Entropy;
 use testkit::coordinator::FaultyCoordinator;
-use types::{LeaderEpoch, SortedMap, SortedSet};
+use types::LeaderEpoch;
 
 use crate::groups::client::Client;
 use crate::groups::invariants::{History, every_request_is_answered_at_most_once};
@@ -17,12 +19,12 @@ pub struct Fixture {
     pub clients: Vec<Client>,
     pub history: History,
     /// Requests whose client has gone away.
-    pub gone: SortedSet<Token>,
+    pub gone: BTreeSet<Token>,
     /// Whether there are faults.
     pub has_faults: bool,
     /// The client of each request; `None` if it does not wait for the response.
-    waiting: SortedMap<Token, Option<usize>>,
-    paused_until_ms: SortedMap<usize, i64>,
+    waiting: BTreeMap<Token, Option<usize>>,
+    paused_until_ms: BTreeMap<usize, i64>,
 }
 
 impl Fixture {
@@ -32,10 +34,10 @@ impl Fixture {
             dice: Entropy::from_seed(seed),
             clients,
             history: History::default(),
-            gone: SortedSet::new(),
+            gone: BTreeSet::new(),
             has_faults: true,
-            waiting: SortedMap::new(),
-            paused_until_ms: SortedMap::new(),
+            waiting: BTreeMap::new(),
+            paused_until_ms: BTreeMap::new(),
         };
         fixture.coordinator.runtime.lead(LeaderEpoch(0));
         fixture.effects();
@@ -43,8 +45,8 @@ impl Fixture {
     }
 
     /// The clients of each group.
-    pub fn groups(&self) -> SortedMap<&str, Vec<&Client>> {
-        let mut groups = SortedMap::<_, Vec<_>>::new();
+    pub fn groups(&self) -> BTreeMap<&str, Vec<&Client>> {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
         for client in &self.clients {
             groups.entry(&*client.group).or_default().push(client);
         }

@@ -2,6 +2,7 @@
 //! (`conformance/golden/offsets.py`): members with their partitions, offsets with epochs and metadata, and nothing that
 //! was deleted or expired.
 
+use std::collections::BTreeSet;
 use std::io::Read;
 
 use bytes::Bytes;
@@ -13,7 +14,7 @@ use protocol::Reader;
 use protocol::records::consumer_protocol_assignment::ConsumerProtocolAssignment;
 use record::{Batches, Limits};
 use testkit::coordinator::at;
-use types::{LeaderEpoch, SortedSet};
+use types::LeaderEpoch;
 
 use crate::groups::scenario::SETTINGS;
 
@@ -80,7 +81,7 @@ fn members_are_described_as_kafka_describes_them() {
             let owned = ConsumerProtocolAssignment::decode(&mut assignment, version).expect("an assignment");
             let [topic] = &owned.assigned_partitions[..] else { panic!("one topic") };
             // Kafka's tool sorts them.
-            let indexes: SortedSet<_> = topic.partitions.iter().collect();
+            let indexes: BTreeSet<_> = topic.partitions.iter().collect();
             let indexes: Vec<_> = indexes.iter().map(ToString::to_string).collect();
             let instance = member.group_instance_id.map(|id| format!("{id}\t")).unwrap_or_default();
             let (id, host, client) = (member.member_id, member.client_host, member.client_id);

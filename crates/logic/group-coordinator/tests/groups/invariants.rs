@@ -1,9 +1,10 @@
 //! The invariants of groups. Each is a function; a random run calls it where it could be violated.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use coordinator::Token;
 use group_coordinator::AnyGroup;
 use group_coordinator::classic::ClassicState;
-use types::{SortedMap, SortedSet};
 
 use crate::groups::fixture::Fixture;
 
@@ -11,11 +12,11 @@ use crate::groups::fixture::Fixture;
 #[derive(Debug, Default)]
 pub struct History {
     /// The owners of partitions, by group and generation.
-    owners: SortedMap<(String, i32), SortedMap<i32, String>>,
+    owners: BTreeMap<(String, i32), BTreeMap<i32, String>>,
     /// The highest offset whose commit was acknowledged, by group and partition.
-    acknowledged: SortedMap<(String, i32), i64>,
-    asked: SortedSet<Token>,
-    answered: SortedSet<Token>,
+    acknowledged: BTreeMap<(String, i32), i64>,
+    asked: BTreeSet<Token>,
+    answered: BTreeSet<Token>,
 }
 
 impl History {
@@ -69,7 +70,7 @@ pub fn every_request_is_answered_at_most_once(history: &mut History, token: Toke
 }
 
 /// In the end every request has a response, except those whose client has gone away.
-pub fn every_request_is_answered(history: &History, gone: &SortedSet<Token>) {
+pub fn every_request_is_answered(history: &History, gone: &BTreeSet<Token>) {
     let missing: Vec<_> =
         history.asked.difference(&history.answered).filter(|token| !gone.contains(token)).collect();
     assert!(missing.is_empty(), "without an answer: {missing:?}");

@@ -14,6 +14,8 @@
 //! Options: `group=g` for all; `id=none`, `id=B` and `instance=i` for a member; for join `v=9` (version),
 //! `session=45000`, `rebalance=60000`, `type=consumer`, `protocols=range:metadata,…` (`-`: none).
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, Shard, Step, Token};
 use group_coordinator::Cluster;
@@ -32,7 +34,7 @@ use protocol::records::group_metadata_value::GroupMetadataValue;
 use protocol::records::offset_commit_key::OffsetCommitKey;
 use protocol::records::offset_commit_value::OffsetCommitValue;
 use testkit::coordinator::{START_MS, at, replayed};
-use types::{LeaderEpoch, Offset, SortedMap, TopicPartition, Uuid};
+use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use crate::groups::cluster::Topics;
 use crate::groups::words::{bytes, error_name, quoted, string, verdict};
@@ -62,13 +64,13 @@ pub struct Scenario {
     told: usize,
     pub tokens: u64,
     /// The process of each request.
-    pub callers: SortedMap<Token, String>,
+    pub callers: BTreeMap<Token, String>,
     /// Names of member ids.
-    aliases: SortedMap<String, String>,
+    aliases: BTreeMap<String, String>,
     /// The epoch that each process received last.
-    pub epochs: SortedMap<String, i32>,
+    pub epochs: BTreeMap<String, i32>,
     /// Each process's member id.
-    ids: SortedMap<String, String>,
+    ids: BTreeMap<String, String>,
 }
 
 impl Default for Scenario {
@@ -82,10 +84,10 @@ impl Default for Scenario {
             log: Vec::new(),
             told: 0,
             tokens: 0,
-            callers: SortedMap::new(),
-            aliases: SortedMap::new(),
-            epochs: SortedMap::new(),
-            ids: SortedMap::new(),
+            callers: BTreeMap::new(),
+            aliases: BTreeMap::new(),
+            epochs: BTreeMap::new(),
+            ids: BTreeMap::new(),
         }
     }
 }
@@ -93,7 +95,7 @@ impl Default for Scenario {
 /// The arguments of a command: names, and options.
 pub struct Arguments<'a> {
     names: Vec<&'a str>,
-    pub options: SortedMap<&'a str, &'a str>,
+    pub options: BTreeMap<&'a str, &'a str>,
 }
 
 impl<'a> Arguments<'a> {
@@ -130,7 +132,7 @@ impl Scenario {
     }
 
     fn command(&mut self, line: &str) -> Vec<String> {
-        let mut words = Arguments { names: Vec::new(), options: SortedMap::new() };
+        let mut words = Arguments { names: Vec::new(), options: BTreeMap::new() };
         for word in line.split_whitespace() {
             match word.split_once('=') {
                 Some((key, value)) => drop(words.options.insert(key, value)),

@@ -11,6 +11,7 @@
 //! (`-`: empty), `rebalance=60000`, `assignor=range`, `owned=t:0,1;u:2` (`-`: nothing). Target assignments are computed
 //! at once.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coordinator::{CoordinatorRecord, Shard, Token};
@@ -31,7 +32,7 @@ use protocol::records::consumer_group_target_assignment_member_value::ConsumerGr
 use protocol::records::consumer_group_target_assignment_metadata_value::ConsumerGroupTargetAssignmentMetadataValue;
 use protocol::{Message, Reader};
 use testkit::coordinator::{START_MS, at};
-use types::{PartitionIndex, SortedMap, SortedSet, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 use crate::groups::scenario::{Arguments, Scenario};
 use crate::groups::words::{error_name, partitions_text, quoted, read_partitions, string};
@@ -89,7 +90,7 @@ impl Scenario {
     /// Resolves the patterns.
     pub fn resolve(&mut self) {
         for job in std::mem::take(&mut self.resolving) {
-            let mut found = SortedMap::<Arc<str>, SortedSet<TopicName>>::new();
+            let mut found = BTreeMap::<Arc<str>, BTreeSet<TopicName>>::new();
             for regex in &job.regexes {
                 let pattern = TopicPattern::compile(regex).expect("it was looked at before");
                 let names = job.cluster.topic_names().filter(|name| pattern.matches(name));
@@ -130,7 +131,7 @@ impl Scenario {
     }
 
     fn named(&self, partitions: impl Iterator<Item = (Uuid, PartitionIndex)>) -> String {
-        let mut by_name = SortedMap::<String, Vec<i32>>::new();
+        let mut by_name = BTreeMap::<String, Vec<i32>>::new();
         for (topic, PartitionIndex(partition)) in partitions {
             by_name.entry(self.cluster.name_of(topic)).or_default().push(partition);
         }

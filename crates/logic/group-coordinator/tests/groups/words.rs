@@ -1,11 +1,12 @@
 //! Requests and replies in the syntax of scenarios.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use group_coordinator::GroupError;
 use protocol::records::consumer_protocol_assignment as assignment;
 use protocol::records::consumer_protocol_subscription as subscription;
 use protocol::{Reader, Writer};
-use types::SortedMap;
 
 /// Kafka's name of an error.
 pub fn error_name(error: GroupError) -> &'static str {
@@ -107,7 +108,7 @@ pub fn read_partitions(text: &str) -> Vec<(String, Vec<i32>)> {
 }
 
 /// The inverse function, sorted.
-pub fn partitions_text(partitions: SortedMap<String, Vec<i32>>) -> String {
+pub fn partitions_text(partitions: BTreeMap<String, Vec<i32>>) -> String {
     let topic = |(name, mut partitions): (String, Vec<i32>)| {
         partitions.sort_unstable();
         let partitions: Vec<_> = partitions.iter().map(i32::to_string).collect();

@@ -1,14 +1,14 @@
 //! Client quotas (KIP-546).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
-use types::SortedMap;
 
 use crate::MetadataRecord;
 
 /// The entity of a quota: names by type (`user`, `client-id`, `ip`); `None` is the default of that type.
-pub type ClientQuotaEntity = SortedMap<String, Option<String>>;
+pub type ClientQuotaEntity = BTreeMap<String, Option<String>>;
 
 /// A filter for the names of one type.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,22 +21,22 @@ pub enum QuotaEntityMatch {
     Any,
 }
 
-static NO_QUOTAS: SortedMap<String, f64> = SortedMap::new();
+static NO_QUOTAS: BTreeMap<String, f64> = BTreeMap::new();
 
 /// The quotas of every entity that has one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClientQuotasImage {
-    entities: Arc<SortedMap<ClientQuotaEntity, SortedMap<String, f64>>>,
+    entities: Arc<BTreeMap<ClientQuotaEntity, BTreeMap<String, f64>>>,
 }
 
 impl ClientQuotasImage {
     /// Every entity and its quotas by key, such as `producer_byte_rate`.
-    pub fn iter(&self) -> impl Iterator<Item = (&ClientQuotaEntity, &SortedMap<String, f64>)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&ClientQuotaEntity, &BTreeMap<String, f64>)> {
         self.entities.iter()
     }
 
     /// The quotas of an entity by key; empty if it has none.
-    pub fn of(&self, entity: &ClientQuotaEntity) -> &SortedMap<String, f64> {
+    pub fn of(&self, entity: &ClientQuotaEntity) -> &BTreeMap<String, f64> {
         self.entities.get(entity).unwrap_or(&NO_QUOTAS)
     }
 
@@ -44,9 +44,9 @@ impl ClientQuotasImage {
     /// other type.
     pub fn matching<'a>(
         &'a self,
-        filter: &'a SortedMap<String, QuotaEntityMatch>,
+        filter: &'a BTreeMap<String, QuotaEntityMatch>,
         strict: bool,
-    ) -> impl Iterator<Item = (&'a ClientQuotaEntity, &'a SortedMap<String, f64>)> {
+    ) -> impl Iterator<Item = (&'a ClientQuotaEntity, &'a BTreeMap<String, f64>)> {
         let matches = |name: &Option<String>, wanted: &QuotaEntityMatch| match wanted {
             QuotaEntityMatch::Name(wanted) => name.as_ref() == Some(wanted),
             QuotaEntityMatch::Default => name.is_none(),
@@ -139,6 +139,6 @@ mod tests {
 
     #[test]
     fn no_filter_finds_all() {
-        assert_eq!(image().matching(&SortedMap::new(), false).count(), 4);
+        assert_eq!(image().matching(&BTreeMap::new(), false).count(), 4);
     }
 }

@@ -1,5 +1,6 @@
 //! The registered brokers and controllers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::broker_registration_change_record::BrokerRegistrationChangeRecord;
@@ -9,7 +10,7 @@ use protocol::records::register_controller_record::RegisterControllerRecord;
 use protocol::records::unfence_broker_record::UnfenceBrokerRecord;
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
 use protocol::records::unregister_controller_record::UnregisterControllerRecord;
-use types::{BrokerEpoch, ColdSort, NodeId, SortedMap};
+use types::{BrokerEpoch, NodeId};
 
 use super::{BrokerRegistration, ControllerRegistration};
 use crate::{MetadataRecord, MetadataVersion, ReplayError};
@@ -17,8 +18,8 @@ use crate::{MetadataRecord, MetadataVersion, ReplayError};
 /// Registrations by node id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterImage {
-    brokers: Arc<SortedMap<NodeId, Arc<BrokerRegistration>>>,
-    controllers: Arc<SortedMap<NodeId, Arc<ControllerRegistration>>>,
+    brokers: Arc<BTreeMap<NodeId, Arc<BrokerRegistration>>>,
+    controllers: Arc<BTreeMap<NodeId, Arc<ControllerRegistration>>>,
 }
 
 impl ClusterImage {
@@ -111,7 +112,7 @@ impl ClusterImage {
             broker.in_controlled_shutdown = in_controlled_shutdown.unwrap_or(broker.in_controlled_shutdown);
             if !record.log_dirs.is_empty() {
                 broker.directories.clone_from(&record.log_dirs);
-                broker.directories.cold_sort();
+                broker.directories.sort();
             }
             if record.cordoned_log_dirs.is_some() {
                 broker.cordoned_directories.clone_from(&record.cordoned_log_dirs);

@@ -1,9 +1,9 @@
 //! Dynamic settings of brokers, topics and other resources.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::config_record::ConfigRecord;
-use types::SortedMap;
 
 use crate::MetadataRecord;
 use crate::chunked_map::ChunkedMap;
@@ -73,7 +73,7 @@ impl ConfigResource {
     }
 }
 
-type Settings = SortedMap<String, String>;
+type Settings = BTreeMap<String, String>;
 
 static NO_SETTINGS: Settings = Settings::new();
 
@@ -85,12 +85,12 @@ pub struct ConfigsImage {
 
 impl ConfigsImage {
     /// The settings of a resource by key; empty if it has none.
-    pub fn of(&self, resource: &ConfigResource) -> &SortedMap<String, String> {
+    pub fn of(&self, resource: &ConfigResource) -> &BTreeMap<String, String> {
         self.resources.get(resource).map_or(&NO_SETTINGS, Arc::as_ref)
     }
 
     /// Every resource that has settings.
-    pub fn iter(&self) -> impl Iterator<Item = (&ConfigResource, &SortedMap<String, String>)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&ConfigResource, &BTreeMap<String, String>)> {
         self.resources.iter().map(|(resource, settings)| (resource, settings.as_ref()))
     }
 

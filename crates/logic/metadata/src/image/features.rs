@@ -1,9 +1,9 @@
 //! Finalized features (KIP-584).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::feature_level_record::FeatureLevelRecord;
-use types::SortedMap;
 
 use crate::{MetadataRecord, MetadataVersion, ReplayError};
 
@@ -16,7 +16,7 @@ const ELIGIBLE_LEADER_REPLICAS_VERSION: &str = "eligible.leader.replicas.version
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeaturesImage {
     metadata_version: Option<MetadataVersion>,
-    levels: Arc<SortedMap<String, i16>>,
+    levels: Arc<BTreeMap<String, i16>>,
 }
 
 impl FeaturesImage {
@@ -26,7 +26,7 @@ impl FeaturesImage {
     }
 
     /// Names and levels of every finalized feature except the metadata version, by name. Levels are at least 1.
-    pub fn levels(&self) -> &SortedMap<String, i16> {
+    pub fn levels(&self) -> &BTreeMap<String, i16> {
         &self.levels
     }
 

@@ -1,10 +1,12 @@
 //! One broker's or controller's registration.
 
+use std::collections::BTreeMap;
+
 use protocol::records::register_broker_record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use protocol::records::register_controller_record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord,
 };
-use types::{BrokerEpoch, ColdSort, NodeId, SecurityProtocol, SortedMap, Uuid};
+use types::{BrokerEpoch, NodeId, SecurityProtocol, Uuid};
 
 use crate::{DirectoryId, MetadataVersion, ReplayError};
 
@@ -42,9 +44,9 @@ pub struct BrokerRegistration {
     /// Drawn at random at each start of the broker.
     pub incarnation_id: Uuid,
     /// Endpoints by the names of their listeners.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Levels by the names of features.
-    pub supported_features: SortedMap<String, VersionRange>,
+    pub supported_features: BTreeMap<String, VersionRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
     /// It does not serve clients: it has not caught up, or its session has ended.
@@ -95,7 +97,7 @@ impl BrokerRegistration {
             (it.name.clone(), VersionRange { min: it.min_supported_version, max: it.max_supported_version })
         };
         let mut directories = record.log_dirs.clone();
-        directories.cold_sort();
+        directories.sort();
         Ok(Self {
             id: NodeId(record.broker_id),
             epoch: BrokerEpoch(record.broker_epoch),
@@ -154,9 +156,9 @@ pub struct ControllerRegistration {
     /// No longer used.
     pub zk_migration_ready: bool,
     /// Endpoints by the names of their listeners.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Levels by the names of features.
-    pub supported_features: SortedMap<String, VersionRange>,
+    pub supported_features: BTreeMap<String, VersionRange>,
 }
 
 impl ControllerRegistration {

@@ -1,18 +1,18 @@
 //! SCRAM credentials (KIP-900), stored as records until `security` checks passwords.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::remove_user_scram_credential_record::RemoveUserScramCredentialRecord;
 use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 use security::sasl::ScramMechanism;
-use types::SortedMap;
 
 use crate::{MetadataRecord, MetadataVersion};
 
 /// Credentials by mechanism (as its number) and user.
 #[derive(Clone, Default, PartialEq)]
 pub struct ScramImage {
-    credentials: Arc<SortedMap<(i8, String), UserScramCredentialRecord>>,
+    credentials: Arc<BTreeMap<(i8, String), UserScramCredentialRecord>>,
 }
 
 /// The iterations of a tombstone. No credential has so few, and no node accepts one that has.

@@ -1,5 +1,6 @@
 //! Topics and their partitions.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::clear_elr_record::ClearElrRecord;
@@ -7,7 +8,7 @@ use protocol::records::partition_change_record::PartitionChangeRecord;
 use protocol::records::partition_record::PartitionRecord;
 use protocol::records::remove_topic_record::RemoveTopicRecord;
 use protocol::records::topic_record::TopicRecord;
-use types::{PartitionIndex, SortedMap, TopicName, Uuid};
+use types::{PartitionIndex, TopicName, Uuid};
 
 use super::PartitionImage;
 use crate::chunked_map::ChunkedMap;
@@ -21,7 +22,7 @@ pub struct TopicImage {
     /// Its id, never reused (KIP-516).
     pub id: Uuid,
     /// Its partitions, numbered from 0 without gaps.
-    pub partitions: SortedMap<PartitionIndex, Arc<PartitionImage>>,
+    pub partitions: BTreeMap<PartitionIndex, Arc<PartitionImage>>,
 }
 
 impl TopicImage {
@@ -109,7 +110,7 @@ impl TopicsImage {
         if self.by_id.contains_key(&new_id) {
             return Err(ReplayError::TopicExists { name, id: new_id, new_id });
         }
-        let topic = TopicImage { name: name.clone(), id: new_id, partitions: SortedMap::new() };
+        let topic = TopicImage { name: name.clone(), id: new_id, partitions: BTreeMap::new() };
         self.by_id.insert(new_id, Arc::new(topic));
         if let Some(metric_name) = metric_name(&name) {
             self.by_metric_name.insert((metric_name, name.clone()), ());

@@ -1,8 +1,9 @@
 //! The leader's view of the voters: what is committed, and whether a majority is still in contact.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{ColdSort, NodeId, Offset, SortedMap, SortedSet};
+use types::{NodeId, Offset};
 
 use super::{Caller, NewVoter, RequestId};
 use crate::{ReplicaKey, VoterSet};
@@ -18,9 +19,9 @@ pub(super) struct Leader {
     /// The end of what is durable in the local log. Before the first report it is not known.
     durable_end: Offset,
     /// What the other voters have, according to their last Fetch.
-    followers: SortedMap<NodeId, Position>,
+    followers: BTreeMap<NodeId, Position>,
     /// Voters that were in contact since the last check.
-    in_contact: SortedSet<NodeId>,
+    in_contact: BTreeSet<NodeId>,
     /// When this leader resigns, unless a majority is in contact before.
     pub(super) check_quorum_at: Duration,
     /// When voters that do not fetch are told about this leader.
@@ -69,8 +70,8 @@ impl Leader {
             epoch_start,
             high_watermark: None,
             durable_end: Offset(0),
-            followers: SortedMap::new(),
-            in_contact: SortedSet::new(),
+            followers: BTreeMap::new(),
+            in_contact: BTreeSet::new(),
             check_quorum_at: now + check_quorum_interval(fetch_timeout),
             announce_at: now,
             change: None,
@@ -125,9 +126,7 @@ impl Leader {
     pub(super) fn successors(&self, voters: &VoterSet, local: &ReplicaKey) -> Vec<ReplicaKey> {
         let others = voters.iter().map(|voter| voter.key).filter(|key| key.id != local.id);
         let mut others: Vec<_> = others.collect();
-        others.cold_sort_by_key(|key| {
-            std::cmp::Reverse(self.followers.get(&key.id).map(|position| position.end))
-        });
+        others.sort_by_key(|key| std::cmp::Reverse(self.followers.get(&key.id).map(|position| position.end)));
         others
     }
 

@@ -5,7 +5,9 @@
 //! it has everything that a leader has committed, or has helped an empty log to lead. So is every voter whose damaged log was taken
 //! away. A restart does not end this: it is part of [`crate::ElectionState`].
 
-use types::{NodeId, SortedMap};
+use std::collections::BTreeMap;
+
+use types::NodeId;
 
 use super::Replica;
 use crate::{Forgotten, OffsetAndEpoch};
@@ -15,7 +17,7 @@ use crate::{Forgotten, OffsetAndEpoch};
 pub(super) struct Newcomer {
     pub(super) forgotten: Forgotten,
     /// The ends of their logs, as they told them when they asked for its vote.
-    ends: SortedMap<NodeId, OffsetAndEpoch>,
+    ends: BTreeMap<NodeId, OffsetAndEpoch>,
 }
 
 impl Replica {
@@ -25,7 +27,7 @@ impl Replica {
         let has_others = self.other_voters().next().is_some();
         let may_be_new = is_static && has_others && self.is_voter() && log_end == OffsetAndEpoch::default();
         let forgotten = self.election.forgotten.or(may_be_new.then_some(Forgotten::Perhaps))?;
-        Some(Newcomer { forgotten, ends: SortedMap::new() })
+        Some(Newcomer { forgotten, ends: BTreeMap::new() })
     }
 
     /// Another voter asks for this replica's vote, and its log ends at `end`.

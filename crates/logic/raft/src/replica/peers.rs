@@ -1,14 +1,15 @@
 //! Open requests to the other voters: at most one for each, and a pause after a failure.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use super::RequestId;
 
 /// The voters to which something was sent in the current role.
 #[derive(Debug, Default)]
-pub(super) struct Peers(SortedMap<NodeId, Peer>);
+pub(super) struct Peers(BTreeMap<NodeId, Peer>);
 
 #[derive(Debug, Default)]
 struct Peer {

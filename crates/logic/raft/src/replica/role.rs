@@ -1,8 +1,9 @@
 //! The data of each role. Epoch, leader and vote are not here: they belong to the election, which outlives a role.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use types::{NodeId, SortedSet};
+use types::NodeId;
 
 use super::leader::Leader;
 use crate::ReplicaKey;
@@ -64,5 +65,5 @@ pub(super) struct Resigned {
     /// The voters by the length of their logs, longest first: the first should be the next leader.
     pub(super) successors: Vec<ReplicaKey>,
     /// Voters that have not confirmed that they know of it.
-    pub(super) unaware: SortedSet<NodeId>,
+    pub(super) unaware: BTreeSet<NodeId>,
 }

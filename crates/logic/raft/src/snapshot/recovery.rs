@@ -1,6 +1,8 @@
 //! Which snapshot files are valid after a restart.
 
-use types::{LeaderEpoch, Offset, SortedSet};
+use std::collections::BTreeSet;
+
+use types::{LeaderEpoch, Offset};
 
 use crate::OffsetAndEpoch;
 use crate::snapshot::{SnapshotFileName, SnapshotFileState};
@@ -9,7 +11,7 @@ use crate::snapshot::{SnapshotFileName, SnapshotFileState};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveredSnapshots {
     /// Complete snapshots at or after the log's start.
-    pub kept: SortedSet<OffsetAndEpoch>,
+    pub kept: BTreeSet<OffsetAndEpoch>,
     /// Files to remove: partial, deleted, or older than the log.
     pub removed: Vec<String>,
 }
@@ -88,7 +90,7 @@ mod tests {
     #[test]
     fn complete_snapshots_from_the_log_start_on_are_kept() {
         let sorted = RecoveredSnapshots::sort(FILES, Offset(20)).expect("one covers the start");
-        assert_eq!(sorted.kept, SortedSet::from([id(20, 1)]));
+        assert_eq!(sorted.kept, BTreeSet::from([id(20, 1)]));
         assert_eq!(sorted.removed, [FILES[0], FILES[2], FILES[3]]);
     }
 

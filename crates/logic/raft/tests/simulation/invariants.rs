@@ -1,9 +1,10 @@
 //! What must hold after each step, by name.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use raft::{OffsetAndEpoch, ReplicaLog, RoleName};
-use types::{LeaderEpoch, NodeId, Offset, SortedMap};
+use types::{LeaderEpoch, NodeId, Offset};
 
 use crate::disk::{Content, Disk, Entry};
 
@@ -27,11 +28,11 @@ pub fn check(holds: bool, invariant: &'static str, found: impl FnOnce() -> Strin
 /// What the whole quorum has done so far.
 #[derive(Debug, Default)]
 pub struct Invariants {
-    leaders: SortedMap<LeaderEpoch, NodeId>,
+    leaders: BTreeMap<LeaderEpoch, NodeId>,
     /// Votes that others know, by voter and epoch.
-    votes: SortedMap<(NodeId, LeaderEpoch), NodeId>,
+    votes: BTreeMap<(NodeId, LeaderEpoch), NodeId>,
     /// Every record that was ever appended, with the epoch of the record before it.
-    records: SortedMap<(Offset, LeaderEpoch), (LeaderEpoch, Content)>,
+    records: BTreeMap<(Offset, LeaderEpoch), (LeaderEpoch, Content)>,
     /// What was committed, in order.
     committed: Vec<Entry>,
     /// The epoch of the leader that committed it.

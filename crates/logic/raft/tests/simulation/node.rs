@@ -1,5 +1,6 @@
 //! One replica: executes the effects as a driver must, and checks what each promises.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::fetch_request::FetchRequest;
@@ -9,7 +10,7 @@ use raft::{
     QuorumRequest, QuorumResponse, Replica, ReplicaEffect, ReplicaKey, ReplicaLog, RequestId, RoleName,
     VoterSet,
 };
-use types::{LeaderEpoch, NodeId, Offset, SortedMap};
+use types::{LeaderEpoch, NodeId, Offset};
 
 use crate::answers;
 use crate::disk::{Content, Disk, Entry, Snapshot};
@@ -96,12 +97,12 @@ pub struct Node {
     pub paused_until: u64,
     parked: Vec<Parked>,
     /// Who waits for an answer, and for a vote its epoch and candidate.
-    callers: SortedMap<Caller, (Origin, Option<(LeaderEpoch, NodeId)>)>,
+    callers: BTreeMap<Caller, (Origin, Option<(LeaderEpoch, NodeId)>)>,
     last_caller: u64,
     /// Who waits for a change of the voters.
-    changers: SortedMap<Caller, (Origin, membership::Api)>,
+    changers: BTreeMap<Caller, (Origin, membership::Api)>,
     /// The ends of the logs of others, as they told them last.
-    fetched: SortedMap<ReplicaKey, Offset>,
+    fetched: BTreeMap<ReplicaKey, Offset>,
     incoming: Vec<u8>,
 }
 
@@ -117,10 +118,10 @@ impl Node {
             life: 0,
             paused_until: 0,
             parked: Vec::new(),
-            callers: SortedMap::new(),
+            callers: BTreeMap::new(),
             last_caller: 0,
-            changers: SortedMap::new(),
-            fetched: SortedMap::new(),
+            changers: BTreeMap::new(),
+            fetched: BTreeMap::new(),
             incoming: Vec::new(),
         }
     }

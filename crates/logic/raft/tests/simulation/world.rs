@@ -2,12 +2,14 @@
 
 mod faults;
 
+use std::collections::BTreeMap;
+
 use protocol::records::k_raft_version_record::KRaftVersionRecord;
 use raft::{
     ControlRecord, Endpoint, Endpoints, LocalReplica, OffsetAndEpoch, QuorumRequest, QuorumResponse,
     QuorumTimeouts, ReplicaKey, ReplicaLog, RoleName, VoterNode, VoterSet,
 };
-use types::{LeaderEpoch, NodeId, SortedMap, Uuid};
+use types::{LeaderEpoch, NodeId, Uuid};
 
 use crate::disk::Snapshot;
 use crate::invariants::{Breach, Invariants, check};
@@ -94,13 +96,13 @@ pub struct World {
     random: Random,
     mistake: Mistake,
     is_told: bool,
-    nodes: SortedMap<NodeId, Node>,
-    events: SortedMap<(u64, u64), Event>,
+    nodes: BTreeMap<NodeId, Node>,
+    events: BTreeMap<(u64, u64), Event>,
     last_event: u64,
     /// The wake-up of each node that counts.
-    wakes: SortedMap<NodeId, (u64, u64)>,
+    wakes: BTreeMap<NodeId, (u64, u64)>,
     /// Directions in which nothing arrives, and until when.
-    cuts: SortedMap<(NodeId, NodeId), u64>,
+    cuts: BTreeMap<(NodeId, NodeId), u64>,
     loss_percent: u64,
     repeat_percent: u64,
     /// The node whose disk was replaced. Another change could now leave voters of which no majority exists.
@@ -192,10 +194,10 @@ impl World {
             mistake,
             is_told,
             nodes: nodes.collect(),
-            events: SortedMap::new(),
+            events: BTreeMap::new(),
             last_event: 0,
-            wakes: SortedMap::new(),
-            cuts: SortedMap::new(),
+            wakes: BTreeMap::new(),
+            cuts: BTreeMap::new(),
             loss_percent: random.below(4) * random.below(5),
             repeat_percent: random.below(3) * random.below(5),
             replaced_disk: None,

@@ -1,6 +1,6 @@
 //! Deletes versions, subjects and contexts.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::Decision;
 use crate::entities::{Deleted, Subject, Version, VersionId};
@@ -113,7 +113,7 @@ impl Registry {
     /// The removal is refused if a version would go before a version that refers to it.
     pub(super) fn removal(&self, versions: &[&Version]) -> Result<Vec<Record>, RegistryError> {
         let mut records = vec![self.highest_ids.marker()];
-        let mut removed = SortedSet::new();
+        let mut removed = BTreeSet::new();
         for version in versions.iter().rev() {
             self.check_referrers(version, &|referrer| removed.contains(&referrer.place))?;
             self.check_uncontested(version)?;

@@ -1,11 +1,11 @@
 //! What an id stands for: the text of a schema with its type, references, metadata and rules.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use md5::{Digest, Md5};
 use schemas::SchemaType;
 use schemas::json::Json;
-use types::{ColdSort, SortedSet};
 
 use super::guid::Guid;
 use super::metadata::{METADATA, Metadata};
@@ -80,9 +80,9 @@ impl Content {
 
     /// The references without repetitions, sorted by subject and version.
     pub(crate) fn normalized_references(&self) -> Vec<Reference> {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut unique: Vec<_> = self.references.iter().filter(|each| seen.insert(*each)).cloned().collect();
-        unique.cold_sort_by(|first, second| {
+        unique.sort_by(|first, second| {
             java_order(&first.subject, &second.subject).then(first.version.cmp(&second.version))
         });
         unique

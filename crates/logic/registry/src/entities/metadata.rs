@@ -2,8 +2,9 @@
 //!
 //! Nothing is encrypted or decrypted here. A value that Confluent's registry has encrypted stays as it is.
 
+use std::collections::BTreeSet;
+
 use schemas::json::Json;
-use types::SortedSet;
 
 use super::shape::Shape;
 use crate::json::{ToJson, object};
@@ -28,7 +29,7 @@ impl Metadata {
     }
 
     /// The names that no field of the schema may have.
-    pub(crate) fn reserved_fields(&self) -> SortedSet<&str> {
+    pub(crate) fn reserved_fields(&self) -> BTreeSet<&str> {
         let names = self.property("confluent:reserved").unwrap_or_default().split(',');
         names.map(str::trim).filter(|name| !name.is_empty()).collect()
     }

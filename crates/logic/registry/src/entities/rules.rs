@@ -1,7 +1,8 @@
 //! The rules of a schema. The registry stores them and checks their names and modes; clients execute them.
 
+use std::collections::BTreeSet;
+
 use schemas::json::Json;
-use types::SortedSet;
 
 use super::shape::{Shape, text};
 use crate::error::RegistryError;
@@ -41,7 +42,7 @@ impl RuleSet {
     }
 
     pub(crate) fn check(&self) -> Result<(), RegistryError> {
-        let mut names = SortedSet::new();
+        let mut names = BTreeSet::new();
         for (list, rule) in self.rules() {
             let (name, mode) = (text(rule, "name"), text(rule, "mode"));
             let has_two_actions =
@@ -66,7 +67,7 @@ impl RuleSet {
 
     /// This set without the rules that have these names.
     pub(super) fn without(mut self, names: &[String]) -> Self {
-        let names: SortedSet<_> = names.iter().map(String::as_str).collect();
+        let names: BTreeSet<_> = names.iter().map(String::as_str).collect();
         if let Json::Object(lists) = &mut self.0 {
             lists.retain_mut(|(_, list)| {
                 let Json::Array(rules) = list else { return true };

@@ -2,10 +2,10 @@
 //! brings it into one normal form, in which equal meanings are equal values.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 
 use md5::{Digest, Md5};
 use schemas::json::Json;
-use types::{ColdSort, SortedSet};
 
 use crate::json::{Malformed, present, typed};
 
@@ -69,7 +69,7 @@ impl Shape {
                 sorted_map([&upper[..], lower].concat())
             }
             (Self::List(_), Json::Array(lower), Json::Array(upper)) => {
-                let replaced: SortedSet<_> = upper.iter().map(|item| text(item, "name")).collect();
+                let replaced: BTreeSet<_> = upper.iter().map(|item| text(item, "name")).collect();
                 let kept = lower.iter().filter(|item| !replaced.contains(text(item, "name")));
                 Json::Array(kept.chain(upper).cloned().collect())
             }
@@ -140,16 +140,14 @@ pub(super) fn java_order(first: &str, second: &str) -> Ordering {
 }
 
 fn sorted_set(mut items: Vec<Json>) -> Json {
-    items.cold_sort_by(|first, second| {
-        java_order(first.as_str().unwrap_or(""), second.as_str().unwrap_or(""))
-    });
+    items.sort_by(|first, second| java_order(first.as_str().unwrap_or(""), second.as_str().unwrap_or("")));
     items.dedup();
     Json::Array(items)
 }
 
 /// Of two members with the same name, the first stays.
 fn sorted_map(mut members: Vec<(String, Json)>) -> Json {
-    members.cold_sort_by(|first, second| java_order(&first.0, &second.0));
+    members.sort_by(|first, second| java_order(&first.0, &second.0));
     members.dedup_by(|second, first| first.0 == second.0);
     Json::Object(members)
 }

@@ -1,7 +1,8 @@
 //! Whether a schema can follow the versions of a subject: levels, groups and reserved fields.
 
+use std::collections::BTreeSet;
+
 use schemas::{Incompatibility, Schema, Strictness};
-use types::SortedSet;
 
 use super::work::Work;
 use crate::entities::{
@@ -139,6 +140,6 @@ fn broken_reservations(
     Ok(released.chain(used).collect())
 }
 
-fn reserved_fields(content: &Content) -> SortedSet<&str> {
+fn reserved_fields(content: &Content) -> BTreeSet<&str> {
     content.metadata.as_ref().map(Metadata::reserved_fields).unwrap_or_default()
 }

@@ -1,6 +1,6 @@
 //! The reads below `/schemas/ids` and `/schemas/guids`. Without the parameter `subject`, pass the context.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use crate::entities::{ContextId, Deleted, Guid, Subject, SubjectVersion, Version};
 use crate::error::RegistryError;
@@ -85,7 +85,7 @@ impl Registry {
     /// # Errors
     /// 40403 if the text is not the GUID of a schema.
     pub fn ids_of_guid(&self, guid: &str) -> Result<Vec<ContextId>, RegistryError> {
-        let ids: SortedSet<_> = self.with_guid(guid).map(Version::context_id).collect();
+        let ids: BTreeSet<_> = self.with_guid(guid).map(Version::context_id).collect();
         if ids.is_empty() { Err(RegistryError::SchemaNotFound) } else { Ok(ids.into_iter().collect()) }
     }
 

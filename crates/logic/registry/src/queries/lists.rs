@@ -1,10 +1,10 @@
 //! The lists of subjects, schemas, contexts and types.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use schemas::SchemaType;
 use schemas::json::Json;
-use types::{SortedMap, SortedSet};
 
 use crate::entities::{Deleted, Fields, Subject, Version, View};
 use crate::json::{joined, object};
@@ -79,7 +79,7 @@ impl Registry {
 
     /// GET `/schemas`, sorted by subject and version.
     pub fn schemas(&self, search: &SchemaSearch) -> Vec<ListedSchema<'_>> {
-        let mut aliases = SortedMap::<Subject, Arc<Vec<&Subject>>>::new();
+        let mut aliases = BTreeMap::<Subject, Arc<Vec<&Subject>>>::new();
         for alias in self.configs.keys().filter(|each| search.aliases && each.has_prefix(&search.prefix)) {
             let target = self.follow_alias(alias);
             if target != *alias {
@@ -107,7 +107,7 @@ impl Registry {
         // Not every registry writes a record for a context.
         let in_use =
             self.highest_ids.contexts().filter(|context| self.table.within(context).next().is_some());
-        let names: SortedSet<_> =
+        let names: BTreeSet<_> =
             in_use.chain(&self.contexts).map(Subject::context_name).chain(["."]).collect();
         names.into_iter().filter(|name| name.starts_with(prefix)).collect()
     }

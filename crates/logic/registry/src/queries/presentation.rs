@@ -1,10 +1,10 @@
 //! The parameters that change how a version is shown: `format`, `referenceFormat` and `findTags`.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use schemas::json::Json;
 use schemas::{Format, tags};
-use types::SortedSet;
 
 use crate::entities::{Fields, Version, View};
 use crate::error::RegistryError;
@@ -49,7 +49,7 @@ impl Registry {
         if presentation.find_tags.is_empty() {
             return Ok(json);
         }
-        let wanted: SortedSet<_> = presentation.find_tags.iter().copied().collect();
+        let wanted: BTreeSet<_> = presentation.find_tags.iter().copied().collect();
         let mut found = tags::find(&version.content.schema_type, &version.content.text)?;
         found.retain(|entity| {
             wanted.contains("*") || entity.tags.iter().any(|tag| wanted.contains(tag.as_str()))

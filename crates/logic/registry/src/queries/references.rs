@@ -1,7 +1,8 @@
 //! Collects the schemas that a schema refers to, and parses it with them.
 
+use std::collections::BTreeSet;
+
 use schemas::{Referenced, Schema, Strictness};
-use types::SortedSet;
 
 use super::work::Work;
 use crate::entities::{Content, Deleted, Reference, Subject, Version, VersionId};
@@ -79,7 +80,7 @@ impl Registry {
         work: &Work,
     ) -> Result<Vec<Referenced<'a>>, RegistryError> {
         work.add(content.text.len());
-        let (mut finished, mut names) = (Vec::new(), SortedSet::new());
+        let (mut finished, mut names) = (Vec::new(), BTreeSet::new());
         let (mut references, mut bytes) = (0, 0);
         let mut path = vec![(None, subject, content.references.iter())];
         while let Some((schema, subject, remaining)) = path.last_mut() {

@@ -1,6 +1,6 @@
 //! Which versions and subjects stand behind an answer, for a driver that hides some subjects from a user.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::references::REFERENCES_MAX;
 use crate::entities::{Content, ContextId, Deleted, Subject, Version, VersionId};
@@ -25,7 +25,7 @@ impl Registry {
 
     /// The ids of versions, sorted and each once.
     pub fn ids_of(versions: &[&Version]) -> Vec<ContextId> {
-        versions.iter().map(|version| version.context_id()).collect::<SortedSet<_>>().into_iter().collect()
+        versions.iter().map(|version| version.context_id()).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// The subjects to which a schema of `subject` refers, directly or not, whether they exist or not. Each comes after a
@@ -38,7 +38,7 @@ impl Registry {
         subject: &Subject,
         content: &Content,
     ) -> Result<Vec<Subject>, RegistryError> {
-        let (mut subjects, mut visited, mut open) = (Vec::new(), SortedSet::new(), vec![(subject, content)]);
+        let (mut subjects, mut visited, mut open) = (Vec::new(), BTreeSet::new(), vec![(subject, content)]);
         while let Some((referrer, content)) = open.pop() {
             if subjects.len() + content.references.len() > REFERENCES_MAX {
                 return Err(RegistryError::InvalidSchema(format!(

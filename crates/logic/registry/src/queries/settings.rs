@@ -1,6 +1,6 @@
 //! Which config, mode and alias apply to a subject.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::entities::{Config, Mode, Subject};
 use crate::error::RegistryError;
@@ -68,7 +68,7 @@ impl Registry {
     }
 }
 
-fn nearest<'a, T>(settings: &'a SortedMap<Subject, T>, subject: &Subject) -> Option<&'a T> {
+fn nearest<'a, T>(settings: &'a BTreeMap<Subject, T>, subject: &Subject) -> Option<&'a T> {
     [subject, &subject.context(), &Subject::global_context()]
         .into_iter()
         .find_map(|scope| settings.get(scope))

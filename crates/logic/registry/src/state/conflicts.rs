@@ -1,16 +1,16 @@
 //! Skipped records of schemas that another registry wrote. That registry may have acknowledged such a schema, and the
 //! record may be the only copy. So it stays in the topic until the caller discards it.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::entities::{ContextId, SubjectVersion, Version};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Conflicts {
     /// For each place and spelling of its key, the id that the record claims; none if the record is unreadable.
-    records: SortedMap<SubjectVersion, SortedMap<Vec<u8>, Option<ContextId>>>,
+    records: BTreeMap<SubjectVersion, BTreeMap<Vec<u8>, Option<ContextId>>>,
     /// The claimed ids, each with the spelling.
-    claims: SortedSet<(ContextId, Vec<u8>)>,
+    claims: BTreeSet<(ContextId, Vec<u8>)>,
 }
 
 impl Conflicts {
@@ -19,7 +19,7 @@ impl Conflicts {
     }
 
     pub fn spellings(&self, place: &SubjectVersion) -> impl Iterator<Item = &Vec<u8>> {
-        self.records.get(place).into_iter().flat_map(SortedMap::keys)
+        self.records.get(place).into_iter().flat_map(BTreeMap::keys)
     }
 
     pub fn occupies(&self, place: &SubjectVersion) -> bool {

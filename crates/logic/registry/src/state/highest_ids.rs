@@ -3,8 +3,9 @@
 //! After a permanent deletion and compaction no schema tells of its id, but old data still carries the id. So the end
 //! marker keeps the highest ids in its value, which Confluent's registry does not read.
 
+use std::collections::BTreeMap;
+
 use schemas::json::Json;
-use types::SortedMap;
 
 use super::record::{Key, Record};
 use crate::entities::{ContextId, Subject};
@@ -21,9 +22,9 @@ pub(crate) enum Marker {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HighestIds {
-    seen: SortedMap<Subject, i32>,
+    seen: BTreeMap<Subject, i32>,
     /// What the last marker says. A marker of Confluent's registry or of a former leader says too little.
-    marked: SortedMap<Subject, i32>,
+    marked: BTreeMap<Subject, i32>,
     pub last_marker: Option<Marker>,
 }
 

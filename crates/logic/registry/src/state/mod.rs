@@ -8,8 +8,9 @@ mod spellings;
 mod table;
 mod usual;
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use schemas::json::Json;
-use types::{SortedMap, SortedSet};
 
 use crate::entities::{Config, Level, Mode, Subject, Version};
 use conflicts::Conflicts;
@@ -61,10 +62,10 @@ impl Default for RegistrySettings {
 pub struct Registry {
     pub(crate) settings: RegistrySettings,
     pub(crate) table: Table,
-    pub(crate) configs: SortedMap<Subject, Config>,
-    pub(crate) modes: SortedMap<Subject, Mode>,
+    pub(crate) configs: BTreeMap<Subject, Config>,
+    pub(crate) modes: BTreeMap<Subject, Mode>,
     /// The contexts that have a record.
-    pub(crate) contexts: SortedSet<Subject>,
+    pub(crate) contexts: BTreeSet<Subject>,
     pub(crate) highest_ids: HighestIds,
     pub(crate) spellings: Spellings,
     pub(crate) conflicts: Conflicts,

@@ -1,16 +1,16 @@
 //! What compaction sees of the keys. Registries have spelled one key in several ways, and compaction keeps the last
 //! record of each spelling. So a deleted value returns unless every spelling gets a tombstone.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::record::{Key, Record};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Spellings {
     /// The spellings other than the newest whose last record has a value.
-    older: SortedMap<Key, SortedSet<Vec<u8>>>,
+    older: BTreeMap<Key, BTreeSet<Vec<u8>>>,
     /// The spellings whose last record contradicts the state, and could take effect after compaction.
-    stale: SortedMap<Vec<u8>, Key>,
+    stale: BTreeMap<Vec<u8>, Key>,
 }
 
 impl Spellings {

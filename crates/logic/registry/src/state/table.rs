@@ -1,18 +1,19 @@
 //! All versions, with indexes. Nothing here depends on the order of insertions, which compaction changes.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use schemas::payload::SchemaId;
-use types::{SortedMap, SortedSet};
 
 use crate::entities::{Content, Deleted, Guid, Subject, SubjectVersion, Version, VersionId};
 
 /// For each key, the places of the versions that have it. Keys begin with a number where they can, because a start
 /// compares millions of them.
-type Index<K> = SortedSet<(K, SubjectVersion)>;
+type Index<K> = BTreeSet<(K, SubjectVersion)>;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Table {
     /// Boxed, because the nodes of a B-tree are often half empty.
-    versions: SortedMap<SubjectVersion, Box<Version>>,
+    versions: BTreeMap<SubjectVersion, Box<Version>>,
     /// By id and context.
     by_id: Index<(i32, Subject)>,
     /// By each of the [`digests`].

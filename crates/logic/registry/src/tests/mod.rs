@@ -17,10 +17,10 @@ mod two_leaders_test;
 mod validation_test;
 mod work_test;
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use schemas::json::{Json, Quoted};
-use types::SortedMap;
 
 use crate::*;
 
@@ -88,7 +88,7 @@ impl Topic {
 
     /// A restart after the first `end` records were compacted.
     fn compacted(&self, end: usize, tombstones: Tombstones) -> Self {
-        let last: SortedMap<_, _> = self.log[..end].iter().map(|(record, _)| &record.key).zip(0..).collect();
+        let last: BTreeMap<_, _> = self.log[..end].iter().map(|(record, _)| &record.key).zip(0..).collect();
         let mut restarted = Self::default();
         for (at, (record, timestamp_ms)) in self.log.iter().enumerate() {
             if at >= end

@@ -1,6 +1,6 @@
 //! Seeded histories of requests, in which leaders die between records, keys get old spellings, and the topic is compacted.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::*;
 
@@ -32,10 +32,10 @@ struct History {
     random: u64,
     topic: Topic,
     /// Every id that has ever been visible.
-    given: SortedMap<ContextId, Content>,
+    given: BTreeMap<ContextId, Content>,
     /// The acknowledged versions that no request has deleted permanently; `deleted` once a request has tried to hide one.
     acknowledged: Vec<Version>,
-    deleted_configs: SortedSet<Subject>,
+    deleted_configs: BTreeSet<Subject>,
 }
 
 impl History {

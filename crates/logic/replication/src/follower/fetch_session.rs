@@ -1,10 +1,11 @@
 //! The follower's side of an incremental fetch session (KIP-227): the leader remembers the requested partitions, and only changes
 //! are sent.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::time::Duration;
 
-use types::{LeaderEpoch, Offset, SortedMap, SortedSet, TopicIdPartition};
+use types::{LeaderEpoch, Offset, TopicIdPartition};
 
 /// From where a partition is fetched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,9 +40,9 @@ pub struct FetchPlan {
 pub struct FetchSession {
     id: i32,
     epoch: i32,
-    wanted: SortedMap<TopicIdPartition, FetchPosition>,
+    wanted: BTreeMap<TopicIdPartition, FetchPosition>,
     /// The leader does not know of these changes.
-    changed: SortedSet<TopicIdPartition>,
+    changed: BTreeSet<TopicIdPartition>,
     /// The last partition with records. A request without a session starts with the next partition, so that every partition gets
     /// records even if a response has no space for all.
     last_served: Option<TopicIdPartition>,

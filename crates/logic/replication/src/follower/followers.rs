@@ -1,9 +1,10 @@
 //! The partitions that one fetcher copies from one leader, each in its own state. Times are monotonic, since an origin of
 //! the driver's choice.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{LeaderEpoch, Offset, SortedMap, SortedSet, TopicIdPartition};
+use types::{LeaderEpoch, Offset, TopicIdPartition};
 
 use super::{FetchPlan, FetchPosition, FetchSession, LocalLog};
 
@@ -18,13 +19,13 @@ const UNSYNCED_APPENDS_MAX: u8 = 8;
 /// Partitions that follow one leader.
 #[derive(Clone, Debug, Default)]
 pub struct Followers {
-    followers: SortedMap<TopicIdPartition, Follower>,
+    followers: BTreeMap<TopicIdPartition, Follower>,
     /// Those in [`State::Truncating`] and [`State::OutOfRange`] that are not delayed.
-    to_repair: SortedSet<TopicIdPartition>,
+    to_repair: BTreeSet<TopicIdPartition>,
     /// Those that wait after an error, by the end of the wait.
-    delayed: SortedSet<(Duration, TopicIdPartition)>,
+    delayed: BTreeSet<(Duration, TopicIdPartition)>,
     /// Those that would be fetched if their logs were synced.
-    syncing: SortedSet<TopicIdPartition>,
+    syncing: BTreeSet<TopicIdPartition>,
     /// Since when there have been some.
     syncing_since: Option<Duration>,
     session: FetchSession,

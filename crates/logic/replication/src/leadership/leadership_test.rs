@@ -1,9 +1,10 @@
 //! Plays: a line that begins with `>` is an event, the lines under it are what comes of it.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
-use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset, SortedMap};
+use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 
 use super::*;
 
@@ -15,7 +16,7 @@ struct Stage {
     log_end: i64,
     now: Duration,
     min_insync_replicas: usize,
-    brokers: SortedMap<i32, BrokerState>,
+    brokers: BTreeMap<i32, BrokerState>,
     /// What was proposed last, for answers that come late.
     sent: Option<IsrProposal>,
 }
@@ -47,7 +48,7 @@ impl Stage {
     fn play(&mut self, line: &str) -> String {
         let mut words = line.split_whitespace();
         let verb = words.next().expect("an event");
-        let arguments: SortedMap<&str, &str> = words.map(|word| word.split_once('=').expect("k=v")).collect();
+        let arguments: BTreeMap<&str, &str> = words.map(|word| word.split_once('=').expect("k=v")).collect();
         let number = |name: &str| arguments[name].parse::<i64>().expect("a number");
         let nodes = |name: &str| arguments[name].split(',').map(|id| NodeId(id.parse().expect("a node")));
         let mut out = String::new();

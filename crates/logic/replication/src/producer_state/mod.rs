@@ -12,7 +12,9 @@ mod producer_state_test;
 mod transactions;
 mod verification;
 
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap};
+use std::collections::BTreeMap;
+
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 pub use entry::{BatchMetadata, ProducerEntry};
 pub use prepare::{AppendRules, PreparedAppend, ProducerStateError};
@@ -77,15 +79,15 @@ impl ProducerBatch {
 /// The producers of one partition.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerState {
-    producers: SortedMap<ProducerId, ProducerEntry>,
-    verifications: SortedMap<ProducerId, Verification>,
+    producers: BTreeMap<ProducerId, ProducerEntry>,
+    verifications: BTreeMap<ProducerId, Verification>,
     next_guard: u64,
     /// While the log is empty: the lowest sequence that was refused for each producer.
-    asked_to_repeat: SortedMap<(ProducerId, ProducerEpoch), i32>,
+    asked_to_repeat: BTreeMap<(ProducerId, ProducerEpoch), i32>,
     /// Open transactions by their first offset.
-    ongoing: SortedMap<Offset, Transaction>,
+    ongoing: BTreeMap<Offset, Transaction>,
     /// Ended transactions whose marker is not below the high watermark yet, by their first offset.
-    unreplicated: SortedMap<Offset, Transaction>,
+    unreplicated: BTreeMap<Offset, Transaction>,
     /// First offset that is not reflected in this state.
     end_offset: Offset,
     /// See [`Self::expect_own_epoch`].

@@ -1,6 +1,8 @@
 //! Checks the batches of one append against what is known, and collects what they change.
 
-use types::{Offset, ProducerEpoch, ProducerId, SortedMap};
+use std::collections::BTreeMap;
+
+use types::{Offset, ProducerEpoch, ProducerId};
 
 use super::{
     AppendOrigin, BatchContent, BatchMetadata, CompletedTransaction, EndTransactionMarker, ProducerBatch,
@@ -37,7 +39,7 @@ pub enum ProducerStateError {
 /// The change that an append makes; nothing of it holds until [`ProducerState::apply`].
 #[derive(Clone, Debug, Default)]
 pub struct PreparedAppend {
-    updates: SortedMap<ProducerId, Update>,
+    updates: BTreeMap<ProducerId, Update>,
     /// Transactions that markers in this append end, in order.
     pub completed: Vec<CompletedTransaction>,
     /// The append is a retry: its batch is in the log already, and nothing must be written.

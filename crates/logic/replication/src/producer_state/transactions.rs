@@ -37,7 +37,7 @@ pub struct CompletedTransaction {
 impl ProducerState {
     /// First offset of a transaction that is open, or whose marker is not replicated yet.
     pub fn first_unstable_offset(&self) -> Option<Offset> {
-        let first = |transactions: &types::SortedMap<Offset, Transaction>| {
+        let first = |transactions: &std::collections::BTreeMap<Offset, Transaction>| {
             transactions.first_key_value().map(|(offset, _)| *offset)
         };
         match (first(&self.ongoing), first(&self.unreplicated)) {

@@ -1,6 +1,6 @@
 //! Reads those members of a type or a field that contain no other types.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::fault::{Checked, Fault, items, word};
 use super::model::{Kind, Properties};
@@ -40,7 +40,7 @@ pub(super) fn order(value: &Json) -> Checked<'_, Option<&'static str>> {
 
 /// The aliases of `object`, each once, in the order of the text.
 pub(super) fn aliases<T: Clone + Ord>(object: &Json, read: impl Fn(&str) -> T) -> Checked<'_, Vec<T>> {
-    let (mut aliases, mut seen) = (Vec::new(), SortedSet::new());
+    let (mut aliases, mut seen) = (Vec::new(), BTreeSet::new());
     for item in object.get("aliases").map(items).transpose()?.unwrap_or_default() {
         let alias = read(word(item)?);
         if seen.insert(alias.clone()) {

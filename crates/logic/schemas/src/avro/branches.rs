@@ -1,7 +1,5 @@
 //! Finds the branches of a union that may read a type, so that two large unions are not compared pair by pair.
 
-use types::ColdSort;
-
 use super::model::{Type, TypeId};
 use super::name::Name;
 
@@ -18,7 +16,7 @@ impl<'a> Branches<'a> {
             entries.push((key(&types[id]), id));
             entries.extend(types[id].aliases().iter().map(|alias| (name_key(alias), id)));
         }
-        entries.cold_sort();
+        entries.sort();
         Self(entries)
     }
 

@@ -1,6 +1,6 @@
 //! The rules for unions and for repeated definitions. Both can be checked only after all names are resolved.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::fault::{Checked, Fault, items};
 use super::model::{Field, Kind, Type, TypeId};
@@ -9,7 +9,7 @@ use crate::json::Json;
 
 /// Checks that each branch has its own name, by which Avro's JSON encoding selects it.
 pub(super) fn check_union<'j>(types: &[Type], branches: &[TypeId], json: &'j Json) -> Checked<'j, ()> {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for (&id, json) in branches.iter().zip(items(json)?) {
         let branch = &types[id];
         if matches!(branch.kind, Kind::Union(_)) {

@@ -3,10 +3,9 @@
 //! Each pair of types is compared once, and its findings keep the path of that first visit. Java repeats them for each further
 //! use of the pair; here they are listed once.
 
+use std::collections::BTreeMap;
 use std::iter::once;
 use std::rc::Rc;
-
-use types::SortedMap;
 
 use super::branches::Branches;
 use super::budget::Budget;
@@ -35,15 +34,15 @@ pub(super) enum Search {
 pub(super) struct Comparison<'a> {
     readers: &'a [Type],
     writers: &'a [Type],
-    results: SortedMap<(TypeId, TypeId), Findings<'a>>,
-    unions: SortedMap<TypeId, Rc<Branches<'a>>>,
+    results: BTreeMap<(TypeId, TypeId), Findings<'a>>,
+    unions: BTreeMap<TypeId, Rc<Branches<'a>>>,
     search: Search,
     pub budget: Budget,
 }
 
 impl<'a> Comparison<'a> {
     pub fn new(readers: &'a [Type], writers: &'a [Type], search: Search, budget: Budget) -> Self {
-        Self { readers, writers, search, budget, results: SortedMap::new(), unions: SortedMap::new() }
+        Self { readers, writers, search, budget, results: BTreeMap::new(), unions: BTreeMap::new() }
     }
 
     /// Why `reader` does not read `writer`. The path and the field are those of `from`.

@@ -1,6 +1,6 @@
 //! Mistakes in the text of a schema, and access to JSON members that reports them.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::SchemaError;
 use crate::json::{Json, Quoted};
@@ -59,7 +59,7 @@ pub(super) fn word(json: &Json) -> Checked<'_, &str> {
 
 /// Gives the next position to a field or symbol, whose name must be new.
 pub(super) fn add_position<'j>(
-    positions: &mut SortedMap<String, usize>,
+    positions: &mut BTreeMap<String, usize>,
     name: &str,
     at: &'j Json,
 ) -> Checked<'j, ()> {

@@ -1,8 +1,7 @@
 //! Collects the types of a schema and of its references in one arena, and resolves the names between them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::budget::Budget;
 use super::fault::{Checked, Fault, word};
@@ -15,7 +14,7 @@ use crate::{SchemaError, Strictness};
 
 pub(super) struct Linker {
     pub types: Types,
-    defined: SortedMap<Name, TypeId>,
+    defined: BTreeMap<Name, TypeId>,
     strictness: Strictness,
     /// For the defaults of all documents together.
     budget: Budget,
@@ -23,7 +22,7 @@ pub(super) struct Linker {
 
 impl Linker {
     pub fn new(strictness: Strictness) -> Self {
-        Self { types: Types::new(), defined: SortedMap::new(), strictness, budget: Budget::default() }
+        Self { types: Types::new(), defined: BTreeMap::new(), strictness, budget: Budget::default() }
     }
 
     /// Adds a schema that may use the names of earlier ones, and returns its outermost type.
@@ -42,7 +41,7 @@ impl Linker {
         };
         let root = parser.parse(document, &Arc::default())?;
         let Parser { added, unresolved, .. } = parser;
-        let mut targets = SortedMap::new();
+        let mut targets = BTreeMap::new();
         for (placeholder, name, json) in unresolved {
             targets.insert(placeholder, self.resolve(&name, json)?);
         }
@@ -77,7 +76,7 @@ impl Linker {
     }
 }
 
-fn replace_placeholders(kind: &mut Kind, targets: &SortedMap<TypeId, TypeId>) {
+fn replace_placeholders(kind: &mut Kind, targets: &BTreeMap<TypeId, TypeId>) {
     let replace = |id: &mut TypeId| *id = *targets.get(id).unwrap_or(id);
     match kind {
         Kind::Array(inner) | Kind::Map(inner) => replace(inner),

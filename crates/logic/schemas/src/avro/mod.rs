@@ -24,12 +24,13 @@ mod parser;
 mod printer;
 mod values;
 
+use std::collections::BTreeSet;
+
 use crate::json::DEPTH_MAX;
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 use linking::Linker;
 use model::{Kind, TypeId, Types};
 use name::Name;
-use types::SortedSet;
 
 pub(crate) use codec::AvroCodec;
 pub use codec::{JsonStyle, TimeType};
@@ -41,7 +42,7 @@ pub struct AvroSchema {
     types: Types,
     root: TypeId,
     /// The outermost type of each referenced schema. Confluent prints only these by name, and repeats the types inside them.
-    referenced: SortedSet<Name>,
+    referenced: BTreeSet<Name>,
     canonical: String,
 }
 
@@ -57,7 +58,7 @@ impl AvroSchema {
         strictness: Strictness,
     ) -> Result<Self, SchemaError> {
         let mut linker = Linker::new(strictness);
-        let mut referenced = SortedSet::new();
+        let mut referenced = BTreeSet::new();
         for Referenced { name, text } in references {
             let root = linker.add(text).map_err(|error| SchemaError::InReference {
                 name: (*name).to_owned(),
@@ -87,13 +88,13 @@ impl AvroSchema {
 
     /// The canonical text with the referenced types inside. `None` if it would have more than [`DEPTH_MAX`] levels.
     pub(crate) fn resolved(&self) -> Option<String> {
-        Some(printer::print(&self.types, self.root, &SortedSet::new())?.to_string())
+        Some(printer::print(&self.types, self.root, &BTreeSet::new())?.to_string())
     }
 
     /// A text that depends neither on the order of properties nor on whether a type is defined in a reference. `None` if
     /// it would have more than [`DEPTH_MAX`] levels.
     pub fn comparable_text(&self) -> Option<String> {
-        let mut json = printer::print(&self.types, self.root, &SortedSet::new())?;
+        let mut json = printer::print(&self.types, self.root, &BTreeSet::new())?;
         json.sort_members(str::cmp);
         Some(json.to_string())
     }

@@ -1,8 +1,7 @@
 //! The types of a schema, in an arena. Types refer to each other by index, so that they can be recursive.
 
+use std::collections::BTreeMap;
 use std::fmt;
-
-use types::SortedMap;
 
 use super::name::Name;
 use crate::json::Json;
@@ -58,7 +57,7 @@ pub(super) struct Heading {
 pub(super) struct Record {
     pub fields: Vec<Field>,
     /// The index of each field, by name.
-    pub positions: SortedMap<String, usize>,
+    pub positions: BTreeMap<String, usize>,
     /// Whether the text says `error` instead of `record`, as Avro's protocols do.
     pub is_error: bool,
 }
@@ -80,7 +79,7 @@ pub(super) struct Field {
 pub(super) struct Enum {
     pub symbols: Vec<String>,
     /// The index of each symbol.
-    pub positions: SortedMap<String, usize>,
+    pub positions: BTreeMap<String, usize>,
     /// The symbol that a reader takes for one that it does not know.
     pub default: Option<String>,
 }

@@ -5,8 +5,6 @@
 
 use std::cmp::Ordering;
 
-use types::ColdSort;
-
 use super::budget::Budget;
 use super::model::{Field, Kind, Type, TypeId, Types};
 use super::name::Name;
@@ -20,16 +18,16 @@ pub(super) fn normalize(types: &[Type]) -> Types {
     for normal in &mut normal_types {
         let leading = logical_properties(normal);
         normal.properties = sorted_members(&normal.properties);
-        normal.properties.cold_sort_by_key(|(key, _)| !leading.contains(&key.as_str()));
+        normal.properties.sort_by_key(|(key, _)| !leading.contains(&key.as_str()));
         if let Some(heading) = &mut normal.heading {
             heading.doc.take_if(|doc| doc.is_empty());
-            heading.aliases.cold_sort_by(|first, second| alias_order(first, second, &heading.name));
+            heading.aliases.sort_by(|first, second| alias_order(first, second, &heading.name));
         }
         if let Kind::Record(record) = &mut normal.kind {
             record.is_error = false;
             for field in &mut record.fields {
                 field.default = defaults.of_field(field).as_ref().map(sorted);
-                field.aliases.cold_sort_by(|first, second| text_order(first, second));
+                field.aliases.sort_by(|first, second| text_order(first, second));
                 field.properties = sorted_members(&field.properties);
             }
         }

@@ -1,8 +1,7 @@
 //! The names by which the Avro files of a folder depend on each other.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::name::Name;
 use super::parser::Parser;
@@ -13,10 +12,10 @@ use crate::{SchemaError, Strictness};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outline {
     /// Its records, enums and fixed types, also the inner ones.
-    pub defined: SortedSet<String>,
+    pub defined: BTreeSet<String>,
     /// The types that references must define. A name without a dot has got the namespace around it; a type with that short
     /// name and no namespace would also do.
-    pub outside: SortedSet<String>,
+    pub outside: BTreeSet<String>,
 }
 
 impl Outline {
@@ -29,7 +28,7 @@ impl Outline {
         let mut parser = Parser {
             strictness: Strictness::Stored,
             types: &mut Vec::new(),
-            defined: &mut SortedMap::new(),
+            defined: &mut BTreeMap::new(),
             added: Vec::new(),
             unresolved: Vec::new(),
         };

@@ -1,8 +1,7 @@
 //! Turns one JSON document into types. Names that are used before their definition ends are left for the linker.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::attributes::{aliases, default, fixed, optional_text, order, properties};
 use super::fault::{Checked, Fault, add_position, items, member, word};
@@ -20,7 +19,7 @@ pub(super) struct Parser<'a, 'j> {
     pub strictness: Strictness,
     pub types: &'a mut Types,
     /// The first complete definition of each name.
-    pub defined: &'a mut SortedMap<Name, TypeId>,
+    pub defined: &'a mut BTreeMap<Name, TypeId>,
     /// Each added type with its text.
     pub added: Vec<(TypeId, &'j Json)>,
     /// Each placeholder with the name that it stands for, and its text.
@@ -102,7 +101,7 @@ impl<'j> Parser<'_, 'j> {
     }
 
     fn record(&mut self, json: &'j Json, namespace: &Arc<str>) -> Checked<'j, Kind> {
-        let (mut fields, mut positions) = (Vec::new(), SortedMap::new());
+        let (mut fields, mut positions) = (Vec::new(), BTreeMap::new());
         for field in items(member(json, "fields")?)? {
             let name = word(member(field, "name")?)?;
             self.check_identifier(name, field)?;
@@ -123,7 +122,7 @@ impl<'j> Parser<'_, 'j> {
     }
 
     fn enumeration(&self, json: &'j Json) -> Checked<'j, Kind> {
-        let (mut symbols, mut positions) = (Vec::new(), SortedMap::new());
+        let (mut symbols, mut positions) = (Vec::new(), BTreeMap::new());
         for item in items(member(json, "symbols")?)? {
             let symbol = word(item)?;
             self.check_identifier(symbol, item)?;

@@ -1,20 +1,20 @@
 //! Prints types as Java's `Schema.toString` does: each named type is defined at its first use.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::model::{Field, Heading, Kind, Type, TypeId};
 use super::name::Name;
 use crate::json::{DEPTH_MAX, Json};
 
 /// The JSON of `root`, in which the `referenced` types have only their names. `None` if it is too deep to be parsed again.
-pub(super) fn print(types: &[Type], root: TypeId, referenced: &SortedSet<Name>) -> Option<Json> {
+pub(super) fn print(types: &[Type], root: TypeId, referenced: &BTreeSet<Name>) -> Option<Json> {
     let json = Printer { types, known: referenced.iter().collect() }.json(root, "", 0)?;
     (depth_of(&json) <= DEPTH_MAX).then_some(json)
 }
 
 struct Printer<'a> {
     types: &'a [Type],
-    known: SortedSet<&'a Name>,
+    known: BTreeSet<&'a Name>,
 }
 
 impl Printer<'_> {

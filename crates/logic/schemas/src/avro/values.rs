@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use types::{ColdSort, java_numbers};
+use types::java_numbers;
 
 use crate::json::Json;
 
@@ -55,7 +55,7 @@ pub(super) fn sorted(value: &Json) -> Json {
 /// As [`sorted`], for the members of one object.
 pub(super) fn sorted_members(members: &[(String, Json)]) -> Vec<(String, Json)> {
     let mut members: Vec<_> = members.iter().map(|(name, value)| (name.clone(), sorted(value))).collect();
-    members.cold_sort_by(|(first, _), (second, _)| text_order(first, second));
+    members.sort_by(|(first, _), (second, _)| text_order(first, second));
     members
 }
 

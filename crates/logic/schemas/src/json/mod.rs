@@ -11,8 +11,6 @@ mod respelling;
 use std::cmp::Ordering;
 use std::fmt::{self, Write};
 
-use types::ColdSort;
-
 pub(crate) use decimal::Decimal;
 pub(crate) use excerpts::{excerpt, listed, quoted};
 pub use indented::Indented;
@@ -73,7 +71,7 @@ impl Json {
         match self {
             Self::Array(items) => items.iter_mut().for_each(|item| item.sort_members(order)),
             Self::Object(members) => {
-                members.cold_sort_by(|first, second| order(&first.0, &second.0));
+                members.sort_by(|first, second| order(&first.0, &second.0));
                 members.iter_mut().for_each(|(_, value)| value.sort_members(order));
             }
             Self::Null | Self::Bool(_) | Self::Number(_) | Self::String(_) => {}

@@ -1,7 +1,8 @@
 //! Builds the tree of a JSON text.
 
+use std::collections::BTreeMap;
+
 use json_reader::{Dialect, Expected, HalfSurrogates, Reader, Scalar, SyntaxError};
-use types::SortedMap;
 
 use super::Json;
 
@@ -77,7 +78,7 @@ fn value<const COMMENTS: bool>(reader: &mut Reader<'_, Schemas<COMMENTS>>) -> Re
 
 fn object<const COMMENTS: bool>(reader: &mut Reader<'_, Schemas<COMMENTS>>) -> Result<Json, JsonError> {
     let mut members = Vec::new();
-    let mut positions = SortedMap::new();
+    let mut positions = BTreeMap::new();
     reader.object(|reader, name, _| {
         let name = name.into_owned();
         let position = match members.iter().take(UNINDEXED_MEMBERS).position(|(known, _)| *known == name) {

@@ -3,11 +3,10 @@
 //! The nodes of `model` cannot serve, because they drop what Confluent's comparison ignores.
 
 use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
-
-use types::{SortedMap, SortedSet};
 
 use super::formats::TextFormat;
 use super::matcher::Matcher;
@@ -23,7 +22,7 @@ pub type Resource = usize;
 pub struct Constraints {
     pub schemas: Vec<Subschema>,
     /// For each name that a dynamic reference uses, the schemas with this anchor. `$recursiveAnchor` has the empty name.
-    pub dynamic_anchors: SortedMap<String, SortedMap<Resource, Id>>,
+    pub dynamic_anchors: BTreeMap<String, BTreeMap<Resource, Id>>,
     /// Whether any schema has `unevaluatedItems` or `unevaluatedProperties`.
     pub has_unevaluated: bool,
 }
@@ -51,7 +50,7 @@ pub enum Assertion {
         is_draft_4: bool,
     },
     /// `enum` or `const`: the [`identity`] of each value, and the words for a message.
-    Values(SortedSet<String>, String),
+    Values(BTreeSet<String>, String),
     /// A number must not lie on this side of the limit.
     Bound {
         limit: Decimal,
@@ -111,7 +110,7 @@ pub enum Applicator {
 
 #[derive(Debug, Default)]
 pub struct Properties {
-    pub named: SortedMap<String, Id>,
+    pub named: BTreeMap<String, Id>,
     pub patterns: Vec<(Arc<Matcher>, Id)>,
     pub additional: Option<Id>,
 }

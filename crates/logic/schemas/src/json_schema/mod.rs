@@ -24,7 +24,7 @@ mod read;
 mod text;
 mod validate;
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use crate::json::{Json, excerpt};
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
@@ -71,7 +71,7 @@ impl JsonSchema {
     ///
     /// # Errors
     /// If the text is not a JSON object or boolean, or if its full addresses exceed 32 MiB.
-    pub fn outside_names(text: &str) -> Result<SortedSet<String>, SchemaError> {
+    pub fn outside_names(text: &str) -> Result<BTreeSet<String>, SchemaError> {
         read::outside_names(text::parse(text)?)
     }
 

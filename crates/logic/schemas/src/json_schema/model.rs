@@ -3,7 +3,7 @@
 //! A node has one shape. A schema with several, such as `{"type":"string","enum":["a"]}`, is an `allOf` of one node for
 //! each, and a list of types is an `anyOf`. Confluent's verdicts depend on this view.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::limits::Bound;
 use crate::avro::TimeType;
@@ -55,7 +55,7 @@ pub enum Shape {
     /// The value as JSON with sorted members.
     Const(String),
     /// The values as JSON with sorted members.
-    Enum(SortedSet<String>),
+    Enum(BTreeSet<String>),
     Not(NodeId),
     /// Equal branches occur once.
     Combined(Operator, Vec<NodeId>),
@@ -77,12 +77,12 @@ pub enum Operator {
 
 #[derive(Debug)]
 pub struct Object {
-    pub properties: SortedMap<String, NodeId>,
-    pub patterns: SortedMap<String, NodeId>,
+    pub properties: BTreeMap<String, NodeId>,
+    pub patterns: BTreeMap<String, NodeId>,
     pub property_names: Option<NodeId>,
-    pub required: SortedSet<String>,
-    pub dependent_names: SortedMap<String, SortedSet<String>>,
-    pub dependent_schemas: SortedMap<String, NodeId>,
+    pub required: BTreeSet<String>,
+    pub dependent_names: BTreeMap<String, BTreeSet<String>>,
+    pub dependent_schemas: BTreeMap<String, NodeId>,
     pub others: Others,
 }
 
@@ -137,8 +137,8 @@ impl Shape {
     /// The steps that one comparison of this shape takes, without those of other nodes.
     pub fn weight(&self) -> usize {
         let of_text = |text: &String| 1 + text.len() / 16;
-        let of_set = |texts: &SortedSet<String>| texts.iter().map(of_text).sum::<usize>();
-        let of_map = |schemas: &SortedMap<String, NodeId>| schemas.keys().map(of_text).sum::<usize>();
+        let of_set = |texts: &BTreeSet<String>| texts.iter().map(of_text).sum::<usize>();
+        let of_map = |schemas: &BTreeMap<String, NodeId>| schemas.keys().map(of_text).sum::<usize>();
         1 + match self {
             Self::Const(text) | Self::MetaSchema(text) => of_text(text),
             Self::String { keywords } => keywords.iter().flatten().map(of_text).sum(),

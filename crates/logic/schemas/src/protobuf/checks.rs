@@ -1,6 +1,6 @@
 //! The rules of the language that a new schema must keep, beyond its grammar. Clients could not load a schema that breaks one.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Checked;
 use super::linker::{Linked, fault};
@@ -36,8 +36,7 @@ impl Linked {
         self.check_spans(id, &message.fields, [&message.reserved, &message.extension_ranges])?;
 
         let is_proto3 = self.file.is_proto3();
-        let (mut numbers, mut json_names, mut oneofs) =
-            (SortedSet::new(), SortedSet::new(), SortedSet::new());
+        let (mut numbers, mut json_names, mut oneofs) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for field in &message.fields {
             oneofs.extend(field.oneof);
             self.check_field(id, field)?;
@@ -108,7 +107,7 @@ impl Linked {
     }
 
     fn check_enum(&self, id: Id, checked: &Enum) -> Checked<()> {
-        let (first, mut numbers) = (checked.constants.first(), SortedSet::new());
+        let (first, mut numbers) = (checked.constants.first(), BTreeSet::new());
         let has_aliases = !checked.constants.iter().all(|constant| numbers.insert(constant.number));
         self.refuse(
             id,
@@ -129,8 +128,8 @@ impl Linked {
     }
 
     fn check_spans(&self, id: Id, fields: &[Field], statements: [&[Spans]; 2]) -> Checked<()> {
-        let (mut ranges, mut names) = (SortedMap::new(), SortedSet::new());
-        let touches = |ranges: &SortedMap<i32, i32>, first: i32, last: i32| {
+        let (mut ranges, mut names) = (BTreeMap::new(), BTreeSet::new());
+        let touches = |ranges: &BTreeMap<i32, i32>, first: i32, last: i32| {
             ranges.range(..=last).next_back().is_some_and(|(_, end)| *end >= first)
         };
         for span in statements.into_iter().flatten().flat_map(|statement| &statement.spans) {
@@ -159,7 +158,7 @@ impl Linked {
     }
 
     fn check_unique(&self, scope: Id, names: &mut dyn Iterator<Item = &String>) -> Checked<()> {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         for name in names {
             self.refuse(scope, name, &[(!seen.insert(name), "the name is defined twice")])?;
         }

@@ -1,7 +1,8 @@
 //! Reads a schema and the files that it imports, and links them.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use types::base64;
-use types::{SortedMap, SortedSet};
 
 use super::linker::Linked;
 use super::pool::ROOT;
@@ -28,12 +29,12 @@ pub(super) fn load(text: &str, references: &[Referenced<'_>], strictness: Strict
 }
 
 fn load_with(text: &str, references: &[Referenced<'_>], unimported: &[Referenced<'_>]) -> Checked<Linked> {
-    let mut by_name = SortedMap::new();
+    let mut by_name = BTreeMap::new();
     by_name.extend(references.iter().map(|reference| (reference.name, *reference)));
     let mut files = vec![(None, read(text)?)];
     let mut wanted: Vec<_> =
         unimported.iter().rev().map(|file| file.name.to_owned()).chain(imported(&files[0].1)).collect();
-    let (mut seen, mut missing) = (SortedSet::new(), SortedSet::new());
+    let (mut seen, mut missing) = (BTreeSet::new(), BTreeSet::new());
     while let Some(name) = wanted.pop() {
         match by_name.get(name.as_str()).copied().or_else(|| built_in::find(&name)) {
             Some(Referenced { name, text }) if seen.insert(name) => {

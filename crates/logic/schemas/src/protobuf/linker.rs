@@ -2,7 +2,7 @@
 //!
 //! Of two types with one name the first counts, because a file can be a reference under two names.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::Checked;
 use super::features::Features;
@@ -21,7 +21,7 @@ pub(super) struct Linked {
     /// The messages that the first index of a payload counts.
     pub top_level: Vec<Id>,
     /// The imports that are neither a reference nor built in. Confluent accepts them, because many only declare options.
-    pub missing: SortedSet<String>,
+    pub missing: BTreeSet<String>,
 }
 
 /// Links files, each with the name under which it is imported. The schema itself has no name.

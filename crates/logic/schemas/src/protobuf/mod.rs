@@ -28,9 +28,10 @@ mod tagging;
 mod tree;
 mod wire;
 
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
-use types::{SortedSet, base64};
+use types::base64;
 
 use crate::data::Notes;
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
@@ -54,7 +55,7 @@ const BYTES_PER_FIELD: usize = 30;
 /// # Errors
 /// If the text is neither a `.proto` file nor a `FileDescriptorProto` in base64.
 pub fn imports(text: &str) -> Result<Vec<String>, SchemaError> {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let names = files::read(text)?.imports.into_iter().map(|(_, name)| name);
     Ok(names.filter(|name| built_in::find(name).is_none() && seen.insert(name.clone())).collect())
 }
@@ -64,7 +65,7 @@ pub fn imports(text: &str) -> Result<Vec<String>, SchemaError> {
 pub struct ProtobufSchema {
     linked: Box<Linked>,
     canonical: String,
-    top_level_fields: OnceLock<SortedSet<String>>,
+    top_level_fields: OnceLock<BTreeSet<String>>,
 }
 
 impl ProtobufSchema {
@@ -203,10 +204,10 @@ impl ProtobufSchema {
         self.canonical.len() + BYTES_PER_FIELD * self.linked.pool.slots.len()
     }
 
-    fn top_level_fields(&self) -> &SortedSet<String> {
+    fn top_level_fields(&self) -> &BTreeSet<String> {
         let Linked { pool, top_level, .. } = &*self.linked;
         self.top_level_fields.get_or_init(|| {
-            let unique: SortedSet<_> = top_level.iter().copied().collect();
+            let unique: BTreeSet<_> = top_level.iter().copied().collect();
             unique.into_iter().flat_map(|id| pool.slots_of(id)).map(|slot| slot.name.clone()).collect()
         })
     }

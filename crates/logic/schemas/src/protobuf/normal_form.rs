@@ -1,9 +1,8 @@
 //! The form for `normalize=true`: full names, and one order and spelling for whatever has several. Messages keep their order,
 //! because payloads refer to it.
 
+use std::collections::BTreeMap;
 use std::mem;
-
-use types::{ColdSort, SortedMap};
 
 use super::features::FEATURES;
 use super::linker::Linked;
@@ -22,7 +21,7 @@ pub(super) fn normalize(linked: &Linked) -> File {
     if !file.is_proto3() {
         file.syntax.clear();
     }
-    file.imports.cold_sort_by(Ord::cmp);
+    file.imports.sort_by(Ord::cmp);
     file.imports.dedup();
     scope.message(&mut file.body);
     for service in &mut file.services {
@@ -51,7 +50,7 @@ impl Scope<'_> {
         self.fields(&mut message.fields);
 
         // Oneofs take the order of their first fields.
-        let (oneofs, mut positions) = (mem::take(&mut message.oneofs), SortedMap::new());
+        let (oneofs, mut positions) = (mem::take(&mut message.oneofs), BTreeMap::new());
         for at in message.fields.iter_mut().filter_map(|field| field.oneof.as_mut()) {
             *at = *positions.entry(*at).or_insert_with(|| {
                 message.oneofs.push(oneofs[*at].clone());
@@ -72,7 +71,7 @@ impl Scope<'_> {
             // In an open enum, zero must stay before negative numbers.
             let rank = |constant: &Field| (self.keeps_zero_first && constant.number != 0, constant.number);
             each.constants
-                .cold_sort_by(|first, second| (rank(first), &first.name).cmp(&(rank(second), &second.name)));
+                .sort_by(|first, second| (rank(first), &first.name).cmp(&(rank(second), &second.name)));
         }
         for nested in message.messages.iter_mut().chain(&mut message.implied) {
             Self { id: self.pool.inside(self.id, &nested.name), ..self }.message(nested);
@@ -93,7 +92,7 @@ impl Scope<'_> {
     }
 
     fn fields(self, fields: &mut [Field]) {
-        fields.cold_sort_by(|first, second| first.number.cmp(&second.number));
+        fields.sort_by(|first, second| first.number.cmp(&second.number));
         for field in fields {
             self.qualify(&mut field.type_name);
             self.options(&mut field.options);
@@ -116,7 +115,7 @@ impl Scope<'_> {
                 statements.push(Spans { spans: vec![span], options: options.clone() });
             }
         }
-        statements.cold_sort_by(|first, second| first.spans.cmp(&second.spans));
+        statements.sort_by(|first, second| first.spans.cmp(&second.spans));
     }
 
     fn options(self, options: &mut Vec<Setting>) {
@@ -140,7 +139,7 @@ impl Scope<'_> {
                 self.merged(slot, values).into_iter().map(|value| Setting::new(&format!("({name})"), value)),
             );
         }
-        options.cold_sort_by(|first, second| {
+        options.sort_by(|first, second| {
             let [first, second] =
                 [first, second].map(|option| extension_name(&option.name).unwrap_or(&option.name));
             first.cmp(second)
@@ -193,7 +192,7 @@ impl Scope<'_> {
 }
 
 /// For each name its field, if that is known, and the assigned values.
-type Assignments<'a> = SortedMap<String, (Option<&'a Slot>, Vec<Value>)>;
+type Assignments<'a> = BTreeMap<String, (Option<&'a Slot>, Vec<Value>)>;
 
 /// One spelling for each number. Other words stay as they are.
 fn number(word: String) -> String {

@@ -1,6 +1,6 @@
 //! The fields of a message, for programs that map Protobuf to another data model.
 
-use types::{ColdSort, SortedMap};
+use std::collections::BTreeMap;
 
 use super::ProtobufSchema;
 use super::pool::{ROOT, Slot, Type};
@@ -25,7 +25,7 @@ pub struct FieldOutline {
     /// The index and the name of the field's oneof.
     pub oneof: Option<(usize, String)>,
     /// The `params` of the option `(confluent.field_meta)`. Fields of imported files have none.
-    pub parameters: SortedMap<String, String>,
+    pub parameters: BTreeMap<String, String>,
 }
 
 /// The type of a field.
@@ -52,10 +52,10 @@ impl ProtobufSchema {
         let body = body.and_then(|body| {
             local_name.split('.').try_fold(body, |outer, name| outer.nested().find(|it| it.name == name))
         });
-        let written: SortedMap<_, _> =
+        let written: BTreeMap<_, _> =
             body.iter().flat_map(|body| &body.fields).map(|field| (field.number, field)).collect();
         let mut slots: Vec<_> = pool.slots_of(id).filter(|slot| slot.extension.is_none()).collect();
-        slots.cold_sort_by_key(|slot| slot.position);
+        slots.sort_by_key(|slot| slot.position);
         let outline = |slot: &Slot| FieldOutline {
             name: slot.name.clone(),
             json_name: slot.json_name.clone(),
@@ -75,7 +75,7 @@ impl ProtobufSchema {
     }
 }
 
-fn parameters(field: &Field) -> SortedMap<String, String> {
+fn parameters(field: &Field) -> BTreeMap<String, String> {
     let options = field.options.iter().filter(|option| option.name.ends_with("confluent.field_meta)"));
     let metas: Vec<_> = options.map(|option| option.whole_value()).collect();
     let text = |entry: &Value, name| match members(entry, name).next()? {

@@ -1,9 +1,8 @@
 //! The types of a file and of its imports, with all names resolved. Data and verdicts depend on nothing else.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 use std::ops::Index;
-
-use types::{SortedMap, SortedSet};
 
 use super::scalar::Scalar;
 use super::setting::extension_name;
@@ -19,13 +18,13 @@ pub(super) const ROOT: Id = 0;
 pub(super) struct Pool {
     pub symbols: Vec<Symbol>,
     /// The symbols by their parent and their name.
-    pub children: SortedMap<(Id, String), Id>,
+    pub children: BTreeMap<(Id, String), Id>,
     /// The fields and extensions by their message and their number.
-    pub slots: SortedMap<(Id, i32), Slot>,
+    pub slots: BTreeMap<(Id, i32), Slot>,
     /// The first name of each number of an enum.
-    pub constants: SortedMap<(Id, i32), String>,
+    pub constants: BTreeMap<(Id, i32), String>,
     /// The numbers of constants by their name, and of fields by their name and their name in JSON.
-    pub numbers: SortedMap<(Id, String), i32>,
+    pub numbers: BTreeMap<(Id, String), i32>,
 }
 
 #[derive(Debug, Default)]
@@ -43,7 +42,7 @@ pub(super) struct Symbol {
     /// The numbers of the required fields.
     pub required: Vec<i32>,
     /// The numbers of the fields that have a value without any bytes: lists, maps, and the fields without presence.
-    pub never_absent: SortedSet<i32>,
+    pub never_absent: BTreeSet<i32>,
     /// For an extension, its key in [`Pool::slots`].
     pub extends: Option<(Id, i32)>,
 }

@@ -1,8 +1,7 @@
 //! A `.proto` file as it was written, without its comments. The canonical text keeps spellings that a descriptor loses.
 
+use std::collections::BTreeMap;
 use std::mem;
-
-use types::SortedMap;
 
 use super::setting::{Setting, Value, flag, setting};
 
@@ -70,7 +69,7 @@ impl Message {
 
     /// Moves each nested message that `owns` assigns to a field to the implied messages, and gives the field this notation.
     pub fn imply(&mut self, notation: fn(usize) -> Notation, owns: &dyn Fn(&Field, &Self) -> bool) {
-        let mut positions = SortedMap::new();
+        let mut positions = BTreeMap::new();
         positions.extend(self.messages.iter().map(|message| message.name.clone()).zip(0..));
         let mut messages: Vec<_> = mem::take(&mut self.messages).into_iter().map(Some).collect();
         for field in
@@ -159,7 +158,7 @@ pub(super) struct Extend {
 impl Extend {
     /// One block for each extended message, in the order of their first blocks.
     pub fn joined(blocks: Vec<Self>) -> Vec<Self> {
-        let (mut joined, mut positions) = (Vec::<Self>::new(), SortedMap::new());
+        let (mut joined, mut positions) = (Vec::<Self>::new(), BTreeMap::new());
         for block in blocks {
             let position = *positions.entry(block.extendee.clone()).or_insert(joined.len());
             match joined.get_mut(position) {

@@ -2,7 +2,7 @@
 
 mod in_json;
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use crate::entity::EntityKind;
 use crate::entity::TagVisitor;
@@ -49,7 +49,7 @@ pub fn edit(
     removed: &[Tagged],
 ) -> Result<String, SchemaError> {
     let mut edits = [added, removed].map(|list| {
-        let mut by_entity = SortedMap::<_, Vec<&String>>::new();
+        let mut by_entity = BTreeMap::<_, Vec<&String>>::new();
         for Tagged { kind, path, tags } in list {
             by_entity.entry((*kind, path.trim_start_matches('.').to_owned())).or_default().extend(tags);
         }
@@ -59,12 +59,12 @@ pub fn edit(
         let [added, removed] = edits.each_mut().map(|edits| {
             Vec::from_iter(paths.iter().filter_map(|path| edits.remove(&(kind, path.clone()))).flatten())
         });
-        let mut excluded = SortedSet::<&String>::new();
+        let mut excluded = BTreeSet::<&String>::new();
         excluded.extend(removed);
         let new: Vec<_> = tags.iter().chain(added).filter(|tag| excluded.insert(*tag)).cloned().collect();
         Ok((new != tags).then_some(new))
     })?;
-    match edits.iter().flat_map(SortedMap::keys).next() {
+    match edits.iter().flat_map(BTreeMap::keys).next() {
         Some((EntityKind::Record, path)) => {
             Err(SchemaError::invalid(path, "the schema has no such record to tag"))
         }

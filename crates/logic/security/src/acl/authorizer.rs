@@ -1,9 +1,11 @@
 //! The decision about a request, and the rule that made it.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use core::net::IpAddr;
 use std::sync::Arc;
 
-use types::{SortedMap, SortedSet, Uuid};
+use types::Uuid;
 
 use super::entry::Acl;
 use super::filter::AclFilter;
@@ -18,10 +20,10 @@ use crate::{ParsePrincipalError, Principal};
 /// the number of ACLs.
 #[derive(Clone, Debug)]
 pub struct StandardAuthorizer {
-    super_users: SortedSet<Principal>,
+    super_users: BTreeSet<Principal>,
     if_no_acl: IfNoAcl,
-    by_id: SortedMap<Uuid, Arc<Rule>>,
-    by_type: SortedMap<ResourceType, Patterns>,
+    by_id: BTreeMap<Uuid, Arc<Rule>>,
+    by_type: BTreeMap<ResourceType, Patterns>,
 }
 
 /// What happens to a resource without any ACL (`allow.everyone.if.no.acl.found`).
@@ -64,8 +66,8 @@ impl StandardAuthorizer {
         Self {
             super_users: super_users.into_iter().collect(),
             if_no_acl,
-            by_id: SortedMap::new(),
-            by_type: SortedMap::new(),
+            by_id: BTreeMap::new(),
+            by_type: BTreeMap::new(),
         }
     }
 

@@ -1,10 +1,12 @@
 //! The index of ACLs: a request looks only at the patterns that apply to its resource, and there only at its principal.
 
+use std::collections::BTreeMap;
+
 use core::net::IpAddr;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use super::address_range::AddressRange;
 use super::authorizer::Client;
@@ -15,13 +17,13 @@ use crate::Principal;
 /// The ACLs of one type of resource.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Patterns {
-    literal: SortedMap<Box<str>, Rules>,
-    prefixed: SortedMap<Box<str>, Rules>,
+    literal: BTreeMap<Box<str>, Rules>,
+    prefixed: BTreeMap<Box<str>, Rules>,
 }
 
 /// The ACLs of one pattern by principal; never empty.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Rules(SortedMap<Principal, Vec<Arc<Rule>>>);
+pub(super) struct Rules(BTreeMap<Principal, Vec<Arc<Rule>>>);
 
 /// An ACL and what is compared for each request.
 #[derive(Debug)]
@@ -117,7 +119,7 @@ impl Patterns {
     }
 
     /// As in Kafka, what is not literal is a prefix; only a program that breaks the rules of CreateAcls writes others.
-    fn of_type(&mut self, pattern_type: PatternType) -> &mut SortedMap<Box<str>, Rules> {
+    fn of_type(&mut self, pattern_type: PatternType) -> &mut BTreeMap<Box<str>, Rules> {
         if pattern_type == PatternType::Literal { &mut self.literal } else { &mut self.prefixed }
     }
 }

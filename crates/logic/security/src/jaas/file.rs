@@ -6,16 +6,15 @@
 //! };
 //! ```
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
-
-use types::SortedMap;
 
 use super::tokens::{Token, Tokens};
 use super::{JaasConfig, JaasError, LoginModule};
 
 /// The login modules of a file that Kafka has for SASL. Others, such as ZooKeeper's, are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct JaasFile(SortedMap<String, Vec<JaasConfig>>);
+pub struct JaasFile(BTreeMap<String, Vec<JaasConfig>>);
 
 impl JaasFile {
     /// A login module for a listener: in the section `<listener>.KafkaServer`, or if there is none, in `KafkaServer`.
@@ -57,7 +56,7 @@ impl FromStr for JaasFile {
 
     fn from_str(text: &str) -> Result<Self, JaasError> {
         let mut tokens = Tokens::new(text);
-        let mut sections = SortedMap::new();
+        let mut sections = BTreeMap::new();
         while let Some(token) = tokens.next() {
             let (Token::Word(name), Some(Token::Open)) = (token, tokens.next()) else {
                 return Err(JaasError::Form("a section does not begin with its name and {"));

@@ -8,9 +8,8 @@ mod file;
 mod initial_password;
 mod tokens;
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
-
-use types::SortedMap;
 
 pub use self::file::JaasFile;
 pub use self::initial_password::has_initial_password;
@@ -40,7 +39,7 @@ pub enum LoginModule {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JaasConfig {
     module: LoginModule,
-    options: SortedMap<String, Secret>,
+    options: BTreeMap<String, Secret>,
 }
 
 /// What is wrong with a JAAS line. The line itself is not repeated, because it contains passwords.
@@ -79,8 +78,8 @@ impl FromStr for JaasConfig {
     }
 }
 
-fn options(tokens: &mut Tokens<'_>) -> Result<SortedMap<String, Secret>, JaasError> {
-    let mut options = SortedMap::new();
+fn options(tokens: &mut Tokens<'_>) -> Result<BTreeMap<String, Secret>, JaasError> {
+    let mut options = BTreeMap::new();
     loop {
         let name = match tokens.next() {
             Some(Token::Word(name)) => name,

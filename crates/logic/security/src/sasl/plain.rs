@@ -1,8 +1,7 @@
 //! PLAIN (RFC 4616): `[authorization id] NUL name NUL password`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::error::SaslError;
 use super::password::{ADMINISTRATOR, UsedPassword};
@@ -12,7 +11,7 @@ use crate::{Principal, Secret};
 /// The users whom a server knows by their passwords: `user_NAME="PASSWORD"` of its login module.
 #[derive(Clone, Debug, Default)]
 pub struct PlainUsers {
-    passwords: SortedMap<String, Secret>,
+    passwords: BTreeMap<String, Secret>,
     /// Set if the administrator's password is only its initial one.
     stored: Option<Arc<dyn ScramCredentials>>,
 }

@@ -1,5 +1,6 @@
+use std::collections::BTreeMap;
+
 use io::Entropy;
-use types::SortedMap;
 
 use super::AcknowledgeType::{Accept, Reject, Release, Renew};
 use super::*;
@@ -122,7 +123,7 @@ struct World {
     durable: ShareState,
     now_ms: i64,
     /// For each locked record, the member that holds the lock, and the time at which the lock expires.
-    locks: SortedMap<i64, (&'static str, i64)>,
+    locks: BTreeMap<i64, (&'static str, i64)>,
     /// Records that were accepted or rejected, with the ticket that their member waits for.
     pending: Vec<(i64, Ticket)>,
     /// Records whose acceptance or rejection was confirmed to the member.
@@ -158,7 +159,7 @@ impl World {
             partition: starting_at(0, &limits),
             durable: ShareState { start_offset: Offset(0), ..ShareState::NONE },
             now_ms: 0,
-            locks: SortedMap::new(),
+            locks: BTreeMap::new(),
             pending: Vec::new(),
             confirmed: Vec::new(),
             ended: Vec::new(),

@@ -1,10 +1,9 @@
 //! The states of the records in flight, stored as runs of adjacent records with the same state. Memory and time grow with the number of
 //! runs, not with the number of offsets.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::Cause;
 
@@ -50,12 +49,12 @@ impl Delivery {
 pub(super) struct Runs {
     start: i64,
     /// The runs, keyed by their exclusive end offsets.
-    by_end: SortedMap<i64, Delivery>,
+    by_end: BTreeMap<i64, Delivery>,
 }
 
 impl Runs {
     pub(super) fn starting_at(start: i64) -> Self {
-        Self { start, by_end: SortedMap::new() }
+        Self { start, by_end: BTreeMap::new() }
     }
 
     pub(super) fn start(&self) -> i64 {

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use types::ColdSort;
-
 use crate::error::StateError;
 use crate::state::{Cursor, Local, Map, split_timestamp};
 
@@ -22,7 +20,7 @@ impl Recency {
         while let Some((key, value)) = cursor.next(local)? {
             keys.push((split_timestamp(&value)?.timestamp, key));
         }
-        keys.cold_sort();
+        keys.sort();
         let mut recency = Self::default();
         keys.iter().for_each(|(_, key)| recency.touch(key));
         Ok(recency)

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::panic::Location;
 
+use types::TopicName;
 use types::java_order::{HashOrder, hash_of_text};
-use types::{ColdSort, TopicName};
 
 use super::sets::Sets;
 use super::{Graph, NodeId, distinct};
@@ -82,7 +82,7 @@ impl Graph {
         }
         let mut groups = distinct(sources.iter().map(|node| self.in_hash_order(&groups[group_of[node]])));
         let order = HashOrder::of_set_copied_from(sources.len());
-        groups.cold_sort_by_key(|group| {
+        groups.sort_by_key(|group| {
             order.place(group.iter().map(|node| self.hash(*node)).fold(0, i32::wrapping_add))
         });
         let subtopologies =
@@ -94,7 +94,7 @@ impl Graph {
     fn in_hash_order(&self, sources: &[NodeId]) -> Vec<NodeId> {
         let mut sources = distinct(sources.iter().copied());
         let order = HashOrder::of_map_grown_to(sources.len());
-        sources.cold_sort_by_key(|node| order.place(self.hash(*node)));
+        sources.sort_by_key(|node| order.place(self.hash(*node)));
         sources
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use types::{ColdSort, TopicName};
+use types::TopicName;
 
 use super::{Facts, Kind, Outline};
 use crate::graph::{Graph, InternalTopic, NodeId, OffsetReset, StoreId, Subtopology};
@@ -90,7 +90,7 @@ impl Part<'_> {
     }
 
     fn set_topics(self, fact: &str, mut topics: Vec<TopicName>) -> Self {
-        topics.cold_sort();
+        topics.sort();
         topics.dedup();
         self.set(fact, &topics.join(" "))
     }

@@ -5,7 +5,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use types::{ColdSort, Offset, Uuid, murmur2};
+use types::{Offset, Uuid, murmur2};
 
 use super::arrivals::Arrivals;
 use super::entries::{HEAD_BYTES, Head, length_of};
@@ -205,7 +205,7 @@ impl Local {
                 checkpoint.map(|it| [&it.topic_id.as_bytes()[..], &it.next_offset.0.to_be_bytes()].concat());
             taken.push((head(store.prefix, CHECKPOINT), checkpoint, writes));
         }
-        taken.cold_sort_by_key(|(key, ..)| *key);
+        taken.sort_by_key(|(key, ..)| *key);
         let mut batch = Vec::new();
         for (key, checkpoint, writes) in &taken {
             batch.extend(checkpoint.as_deref().map(|checkpoint| (&key[..], Some(checkpoint))));

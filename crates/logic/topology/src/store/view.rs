@@ -4,8 +4,6 @@ use std::any::Any;
 use std::ops::{ControlFlow, RangeBounds};
 use std::sync::Arc;
 
-use types::ColdSort;
-
 use super::rows::byte_range;
 use super::typed::{TypedStore, null_key};
 use crate::codec::Part;
@@ -101,7 +99,7 @@ impl<K: 'static, V: 'static> KeyValueView<K, V> {
                     ControlFlow::Break(())
                 }
             })?;
-            rows.cold_sort();
+            rows.sort();
             if self.direction == Direction::Backward {
                 rows.reverse();
             }

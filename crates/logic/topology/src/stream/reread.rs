@@ -3,8 +3,6 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use types::ColdSort;
-
 use crate::codec::CodecError;
 use crate::engine::{Context, DropReason, NO_TIME, Source, Wiring};
 use crate::error::Flow;
@@ -53,7 +51,7 @@ pub(super) fn source(first: Rc<dyn Reading>, wiring: &Wiring<'_>) -> Rc<dyn Sour
         turns.extend(children.map(|(child, node)| Turn { node: *node, stream, child }));
     }
     // As in Java and with clones, each operator gets a record once, in the order in which they were added.
-    turns.cold_sort_by_key(|turn| turn.node);
+    turns.sort_by_key(|turn| turn.node);
     turns.dedup_by_key(|turn| turn.node);
     let streams = std::iter::once(first).chain(others.iter().map(|node| wiring.entrance(*node)));
     Rc::new(Readers { streams: streams.map(|stream| (stream, Cell::new(NO_TIME))).collect(), turns })

@@ -4,8 +4,6 @@ use std::any::Any;
 use std::ops::{RangeBounds, RangeInclusive};
 use std::sync::Arc;
 
-use types::ColdSort;
-
 use super::cursor::{Keys, Row, WindowCursor, inclusive, retained};
 use super::key::{Session, WindowKey, Windowed};
 use super::layout::WindowLayout;
@@ -141,7 +139,7 @@ fn read(
         for row in std::iter::from_fn(|| cursor.next(local).transpose()).take(rows_max) {
             rows.push(row?);
         }
-        rows.cold_sort();
+        rows.sort();
         if direction == Direction::Backward {
             rows.reverse();
         }

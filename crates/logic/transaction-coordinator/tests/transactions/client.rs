@@ -1,12 +1,14 @@
 //! A producer like Kafka's clients: it begins, adds, ends, retries without a response, and continues with the producer
 //! id and epoch that it received.
 
+use std::collections::BTreeSet;
+
 use io::Entropy;
 use transaction_coordinator::{
     AddPartitions, Decision, EndTransaction, InitProducerId, Producer, TransactionError, TransactionReply,
     TransactionRequest,
 };
-use types::{ProducerEpoch, ProducerId, SortedSet, TopicPartition, TransactionVersion};
+use types::{ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::transactions::history::History;
 
@@ -80,7 +82,7 @@ impl Client {
                 return Some(TransactionRequest::AddPartitions(AddPartitions {
                     transactional_id: self.id.clone(),
                     producer,
-                    partitions: SortedSet::from([TopicPartition::new("t", dice.below(4) as i32)]),
+                    partitions: BTreeSet::from([TopicPartition::new("t", dice.below(4) as i32)]),
                     client_version: self.client_version(),
                     server_version: self.server_version,
                 }));

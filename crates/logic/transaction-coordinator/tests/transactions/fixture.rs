@@ -1,5 +1,7 @@
 //! A coordinator that crashes, the driver that writes markers, and producers; one seed is one run.
 
+use std::collections::BTreeMap;
+
 use coordinator::{CoordinatorRecord, Shard, Token, Written};
 use io::Entropy;
 use protocol::records::transaction_log_value::TransactionLogValue;
@@ -8,7 +10,7 @@ use transaction_coordinator::{
     AbortTimedOut, Due, DueMarkers, MarkersWritten, TimedOut, Transaction, TransactionError,
     TransactionReply, TransactionRequest, TransactionShard,
 };
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap, TopicPartition, TransactionVersion};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::transactions::client::Client;
 use crate::transactions::history::History;
@@ -45,7 +47,7 @@ pub struct Fixture {
     version: TransactionVersion,
     next_producer_id: i64,
     leader_epoch: i32,
-    waiting: SortedMap<Token, Caller>,
+    waiting: BTreeMap<Token, Caller>,
     /// The driver's tasks, and whether it has lost its work.
     tasks: Vec<Task>,
     is_anew: bool,
@@ -66,7 +68,7 @@ impl Fixture {
             version,
             next_producer_id: 1_000,
             leader_epoch: 0,
-            waiting: SortedMap::new(),
+            waiting: BTreeMap::new(),
             tasks: Vec::new(),
             is_anew: true,
             past: Vec::new(),

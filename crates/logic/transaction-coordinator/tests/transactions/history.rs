@@ -9,25 +9,27 @@
 //! - *epochs never regress*, and a producer id belongs to one transactional id;
 //! - *no two live producers* receive the same producer id and epoch.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use transaction_coordinator::{Decision, DueMarkers, Producer, Transaction, TransactionState};
-use types::{ProducerEpoch, ProducerId, SortedMap, SortedSet, TopicPartition, TransactionVersion};
+use types::{ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 /// A record of the committed log.
 struct Seen {
     transaction: Transaction,
     /// The partitions with markers of the decision.
-    marked: SortedSet<TopicPartition>,
+    marked: BTreeSet<TopicPartition>,
 }
 
 #[derive(Default)]
 pub struct History {
-    seen: SortedMap<String, Seen>,
-    owners: SortedMap<ProducerId, String>,
-    told: SortedMap<Producer, (usize, u32)>,
+    seen: BTreeMap<String, Seen>,
+    owners: BTreeMap<ProducerId, String>,
+    told: BTreeMap<Producer, (usize, u32)>,
     /// Number of transactions with an acknowledged commit.
-    asked: SortedMap<Producer, u32>,
-    acknowledged: SortedMap<Producer, u32>,
-    committed: SortedMap<Producer, u32>,
+    asked: BTreeMap<Producer, u32>,
+    acknowledged: BTreeMap<Producer, u32>,
+    committed: BTreeMap<Producer, u32>,
     /// Number of complete transactions.
     pub complete: u32,
 }
@@ -74,7 +76,7 @@ impl History {
             assert!(is_none || *owner == id, "a producer id belongs to one transactional id");
         }
         let marked = match self.seen.get(id) {
-            None => SortedSet::new(),
+            None => BTreeSet::new(),
             Some(Seen { transaction: before, marked }) => {
                 let is_allowed = match next.state {
                     Empty | Ongoing => {
@@ -99,7 +101,7 @@ impl History {
         if next.state == PrepareCommit {
             self.commit(&next);
         }
-        let marked = if next.state.is_prepared() { SortedSet::new() } else { marked };
+        let marked = if next.state.is_prepared() { BTreeSet::new() } else { marked };
         self.seen.insert(id.to_owned(), Seen { transaction: next, marked });
     }
 

@@ -17,6 +17,8 @@
 //! An id of `-` is empty. A producer is `ID/EPOCH`, or `@`: the last one of the transactional id; `@-` is the one
 //! before, `@+` the last with the next epoch. `client` is the client's version: 2 if the cluster has it, else 0.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, Shard, Step, Token};
 use protocol::records::transaction_log_key::TransactionLogKey;
@@ -29,9 +31,7 @@ use transaction_coordinator::{
     TransactionReply, TransactionRequest, TransactionSettings, TransactionShard, TransactionState,
     VerifyPartitions,
 };
-use types::{
-    LeaderEpoch, ProducerEpoch, ProducerId, SortedMap, SortedSet, TopicPartition, TransactionVersion,
-};
+use types::{LeaderEpoch, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 /// The default settings of brokers.
 pub const SETTINGS: TransactionSettings = TransactionSettings {
@@ -52,12 +52,12 @@ pub struct Scenario {
     tokens: u64,
     next_producer_id: i64,
     /// The producers of each transactional id.
-    told: SortedMap<String, Vec<Producer>>,
+    told: BTreeMap<String, Vec<Producer>>,
     /// The driver's parked request.
     waiting: Option<Token>,
     pending: Vec<DueMarkers>,
     records: Vec<String>,
-    due: SortedSet<String>,
+    due: BTreeSet<String>,
     answers: Vec<String>,
 }
 
@@ -71,11 +71,11 @@ impl Default for Scenario {
             log: Vec::new(),
             tokens: 0,
             next_producer_id: 1_000,
-            told: SortedMap::new(),
+            told: BTreeMap::new(),
             waiting: None,
             pending: Vec::new(),
             records: Vec::new(),
-            due: SortedSet::new(),
+            due: BTreeSet::new(),
             answers: Vec::new(),
         }
     }
@@ -84,12 +84,12 @@ impl Default for Scenario {
 /// The arguments of a command: names, and options.
 struct Arguments<'a> {
     names: Vec<&'a str>,
-    options: SortedMap<&'a str, &'a str>,
+    options: BTreeMap<&'a str, &'a str>,
 }
 
 impl<'a> Arguments<'a> {
     fn of(words: impl Iterator<Item = &'a str>) -> Self {
-        let (mut names, mut options) = (Vec::new(), SortedMap::new());
+        let (mut names, mut options) = (Vec::new(), BTreeMap::new());
         for word in words {
             match word.split_once('=') {
                 Some((key, value)) => _ = options.insert(key, value),
@@ -128,7 +128,7 @@ fn partition(word: &str) -> TopicPartition {
 }
 
 fn text<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> String {
-    let all: SortedSet<String> = partitions.into_iter().map(|it| format!(" {it}")).collect();
+    let all: BTreeSet<String> = partitions.into_iter().map(|it| format!(" {it}")).collect();
     all.into_iter().collect()
 }
 
@@ -454,7 +454,7 @@ impl Scenario {
 
     /// A record without a request; it takes effect after the next `load`.
     fn assume(&mut self, words: &Arguments<'_>) {
-        let mut topics = SortedMap::<String, Vec<i32>>::new();
+        let mut topics = BTreeMap::<String, Vec<i32>>::new();
         for word in &words.names[3..] {
             let TopicPartition { topic, partition } = partition(word);
             topics.entry(topic.to_string()).or_default().push(partition.0);

@@ -28,6 +28,7 @@ pub mod share;
 mod timer_driver;
 pub mod transactions;
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, MutexGuard};
 
@@ -38,7 +39,7 @@ use hashbrown::HashMap;
 use io::{Blocking, Clock};
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
-use types::{Mutex, PartitionIndex, RwLock, SortedMap};
+use types::{Mutex, PartitionIndex, RwLock};
 
 use crate::fetch::DelayedFetches;
 use crate::partition::{Partition, VerificationGuard};
@@ -93,7 +94,7 @@ pub struct Coordinator<S: Shard> {
     started_at: Instant,
     delayed_produces: DelayedProduces,
     delayed_fetches: DelayedFetches,
-    slots: RwLock<SortedMap<PartitionIndex, Arc<Slot<S>>>>,
+    slots: RwLock<BTreeMap<PartitionIndex, Arc<Slot<S>>>>,
     loads: Mutex<LoadQueue<S>>,
     /// Shared by all shards: if a partition returns to this broker, tokens of its former shard must not match requests of the new
     /// one.

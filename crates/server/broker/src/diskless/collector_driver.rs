@@ -1,6 +1,7 @@
 //! The *collector* deletes the shared objects that no replica or tail needs, and finishes switches of the storage mode. It is the unfenced
 //! broker with remote storage that has the lowest id. Two collectors do no harm.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use diskless::{Floors, ReplicaReport, Reports, storage_modes};
@@ -9,7 +10,7 @@ use metadata::MetadataImage;
 use protocol::private_messages::describe_replicas_request::DescribeReplicasRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
 use tokio::time::{Instant, sleep, timeout};
-use types::{NodeId, Offset, PartitionIndex, SortedSet, TopicIdPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicIdPartition};
 
 use super::Diskless;
 use crate::Peers;
@@ -91,7 +92,7 @@ impl Diskless {
 
     async fn ask_replicas(&self, peers: &Peers, image: &MetadataImage) -> Reports {
         let partitions = storage_modes(image).flat_map(|(topic, _)| topic.partitions.values());
-        let nodes: SortedSet<NodeId> =
+        let nodes: BTreeSet<NodeId> =
             partitions.flat_map(|partition| partition.replicas.iter().copied()).collect();
         let request =
             &DescribeReplicasRequest { metadata_offset: image.provenance.offset.0, ..Default::default() };

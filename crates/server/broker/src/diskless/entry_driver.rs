@@ -1,7 +1,7 @@
 //! The task that owns the buffered batches. It uploads them after `milena.diskless.linger.ms`, and then sends each leader one request at a
 //! time.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -11,7 +11,7 @@ use protocol::private_messages::sequence_request::{AwaitedBatch, SequenceRequest
 use protocol::private_messages::sequence_response::{BatchResult, SequenceResponse};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
-use types::{ErrorCode, NodeId, SortedMap, SortedSet};
+use types::{ErrorCode, NodeId};
 use waits::BatchStage;
 
 use super::Diskless;
@@ -32,10 +32,10 @@ struct Entry {
     open_bytes: usize,
     uploads: usize,
     /// The leaders that have a request.
-    busy: SortedSet<NodeId>,
-    awaited: SortedMap<NodeId, VecDeque<Awaited>>,
+    busy: BTreeSet<NodeId>,
+    awaited: BTreeMap<NodeId, VecDeque<Awaited>>,
     /// Batches that their clients will send again.
-    failed: SortedMap<Ticket, BatchResult>,
+    failed: BTreeMap<Ticket, BatchResult>,
     /// Whether a batch may have become ready, or a leader idle.
     may_send: bool,
     tasks: TaskSet<()>,

@@ -1,9 +1,11 @@
 //! What this broker knows about the storage of topics. No broker knows all of it: each replica has its own batches, fills and downloads, and
 //! only the collector has the floor. So commands ask every broker.
 
+use std::collections::BTreeSet;
+
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage, PartitionImage, TopicImage};
-use types::{PartitionIndex, SortedSet, TopicIdPartition, TopicPartition};
+use types::{PartitionIndex, TopicIdPartition, TopicPartition};
 use waits::{DisklessWait, Explanation, Report};
 
 use super::Diskless;
@@ -129,7 +131,7 @@ impl Diskless {
 
 fn wait_for_replicas(
     image: &MetadataImage,
-    zones: &SortedSet<&str>,
+    zones: &BTreeSet<&str>,
     state: &PartitionImage,
     mode: StorageMode,
 ) -> Option<DisklessWait> {

@@ -1,8 +1,10 @@
 //! The figures from which commands estimate the cost of a topic (`tiering::Workload`). Those of a topic are this broker's part of a sum.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use config::StorageMode;
 use metadata::{MetadataImage, PartitionImage, TopicImage};
-use types::{SortedMap, SortedSet, TopicIdPartition};
+use types::TopicIdPartition;
 use waits::Report;
 
 use super::Diskless;
@@ -23,7 +25,7 @@ impl Diskless {
         let config::Prices { storage, writes, reads, download, disk, zones } = config.prices;
         report.list("prices", [storage, writes, reads, download, disk, zones].iter().map(f64::to_string));
         report.number("linger ms", config.diskless_linger.as_millis() as i64);
-        let zones: SortedSet<_> = image.cluster.brokers().map(|it| it.rack.as_deref()).collect();
+        let zones: BTreeSet<_> = image.cluster.brokers().map(|it| it.rack.as_deref()).collect();
         report.number("zones", zones.len() as i64);
         // With several zones, followers take batches, too.
         let is_entry = |it: &Partition| zones.len() > 1 || it.led_epoch().is_some();
@@ -40,7 +42,7 @@ impl Diskless {
             report.text("topic", &*topic.name);
             report.text("storage mode", mode.name());
             report.number("partitions", topic.partitions.len() as i64);
-            let mut sums = SortedMap::<_, u64>::new();
+            let mut sums = BTreeMap::<_, u64>::new();
             for (index, state) in topic.partitions.iter() {
                 let Some(partition) =
                     self.leaders.partitions.get(&TopicIdPartition { topic_id: topic.id, partition: *index })
@@ -83,7 +85,7 @@ fn of_leader(
     let local_bytes = u64::try_from(config.local_retention_bytes).unwrap_or(bytes).min(by_time).min(bytes);
     let (here, zones) =
         (zone_of(image, state.leader?), state.replicas.iter().map(|node| zone_of(image, *node)));
-    let served: SortedSet<_> = zones.clone().collect();
+    let served: BTreeSet<_> = zones.clone().collect();
     Some([
         ("partitions led", 1),
         ("bytes a second", byte_rate),

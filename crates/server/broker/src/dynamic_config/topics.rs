@@ -1,12 +1,13 @@
 //! The effective settings of topics. A topic's own settings override those of the cluster, which override the node's file.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::{Extent, INTERNAL_TOPICS, Origin, TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
 use protocol::link_codes::LinkState;
 use protocol::private_messages::mirror_record::MirrorRecord;
-use types::{LeaderEpoch, Mutex, REMOTE_LOG_METADATA_TOPIC, SortedMap};
+use types::{LeaderEpoch, Mutex, REMOTE_LOG_METADATA_TOPIC};
 
 use super::DynamicConfig;
 
@@ -19,8 +20,8 @@ pub(super) struct TopicDefaults {
 /// The settings of topics without settings of their own, and the dynamic settings from which they were resolved.
 #[derive(Debug)]
 struct Cached {
-    dynamic_default: SortedMap<String, String>,
-    dynamic_broker: SortedMap<String, String>,
+    dynamic_default: BTreeMap<String, String>,
+    dynamic_broker: BTreeMap<String, String>,
     config: Arc<TopicConfig>,
 }
 
@@ -55,7 +56,7 @@ impl DynamicConfig {
                 cached.config.clone()
             }
             _ => {
-                let config = Arc::new(layers.resolve(&SortedMap::new()));
+                let config = Arc::new(layers.resolve(&BTreeMap::new()));
                 *cached = Some(Cached {
                     dynamic_default: layers.dynamic_default.clone(),
                     dynamic_broker: layers.dynamic_broker.clone(),

@@ -1,10 +1,11 @@
 //! A bounded number of sessions, and which one is evicted when the cache is full.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hashbrown::HashMap;
 use io::Entropy;
-use types::{Mutex, SortedSet};
+use types::Mutex;
 
 use super::session::Session;
 
@@ -21,12 +22,12 @@ pub(super) struct SessionCache {
     slots: usize,
     entries: HashMap<i32, Entry, foldhash::fast::FixedState>,
     /// (last used, id): the stalest session first.
-    by_last_use: SortedSet<(i64, i32)>,
+    by_last_use: BTreeSet<(i64, i32)>,
     /// Those that may have to go for a follower's new session: all of consumers, and those of followers that were in
     /// use when they were old.
-    evictable_by_followers: SortedSet<Worth>,
+    evictable_by_followers: BTreeSet<Worth>,
     /// Those that may have to go for a consumer's: all that were in use when they were old.
-    evictable_by_all: SortedSet<Worth>,
+    evictable_by_all: BTreeSet<Worth>,
 }
 
 #[derive(Debug)]
@@ -43,9 +44,9 @@ impl SessionCache {
         Self {
             slots,
             entries: HashMap::default(),
-            by_last_use: SortedSet::new(),
-            evictable_by_followers: SortedSet::new(),
-            evictable_by_all: SortedSet::new(),
+            by_last_use: BTreeSet::new(),
+            evictable_by_followers: BTreeSet::new(),
+            evictable_by_all: BTreeSet::new(),
         }
     }
 

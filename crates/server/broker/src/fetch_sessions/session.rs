@@ -1,11 +1,12 @@
 //! What is remembered of one client's fetches.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use hashbrown::HashMap;
 use tokio::time::Instant;
-use types::{ErrorCode, Offset, SortedMap, SortedSet, TopicIdPartition, TopicName, Uuid};
+use types::{ErrorCode, Offset, TopicIdPartition, TopicName, Uuid};
 
 use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, TopicKey, Watching};
 use crate::fetch::Changes;
@@ -18,7 +19,7 @@ pub(super) struct Session {
     epoch: i32,
     uses_topic_ids: bool,
     /// By turn.
-    queue: SortedMap<u64, Remembered>,
+    queue: BTreeMap<u64, Remembered>,
     turns: HashMap<PartitionKey, u64, foldhash::fast::FixedState>,
     next_turn: u64,
     /// Without it, each fetch reads all partitions.
@@ -33,7 +34,7 @@ struct Sweep {
     max_wait: Duration,
     changes: Arc<Changes>,
     /// The turns of the partitions that may have news. The others rest at the end of their logs.
-    due: SortedSet<u64>,
+    due: BTreeSet<u64>,
 }
 
 #[derive(Debug)]
@@ -57,7 +58,7 @@ impl Session {
             id: 0,
             epoch: next_epoch(INITIAL_EPOCH),
             uses_topic_ids,
-            queue: SortedMap::new(),
+            queue: BTreeMap::new(),
             turns: HashMap::default(),
             next_turn: 0,
             sweep: None,

@@ -1,5 +1,6 @@
 //! Registrations and heartbeats that a controller refuses.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +21,7 @@ use storage::LogSettings;
 use storage::log_dirs::{DataDirectory, LogDirs};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
-use types::{BrokerEpoch, ErrorCode, NodeId, Offset, SortedMap, Uuid};
+use types::{BrokerEpoch, ErrorCode, NodeId, Offset, Uuid};
 
 use super::{BrokerLifecycle, LifecycleError, Registration, register, shut_down};
 use crate::{AppliedMetadata, BrokerIdentity};
@@ -81,8 +82,8 @@ async fn register_within_a_minute(
         cluster_id: "c".to_owned(),
         id: NodeId(1),
         incarnation_id: Uuid::from_halves(1, 1),
-        listeners: SortedMap::new(),
-        features: SortedMap::new(),
+        listeners: BTreeMap::new(),
+        features: BTreeMap::new(),
         rack: None,
         directories: vec![Uuid::from_halves(2, 2)],
         previous_epoch: BrokerEpoch(-1),

@@ -1,5 +1,6 @@
 //! BrokerRegistration: the description that a broker sends when it starts, and the epoch that it receives.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use config::TakenId;
@@ -7,7 +8,7 @@ use controller_channel::ControllerChannel;
 use metadata::{Endpoint, VersionRange};
 use protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature, Listener};
 use tokio::time::{Instant, sleep};
-use types::{BrokerEpoch, ErrorCode, NodeId, SortedMap, Uuid};
+use types::{BrokerEpoch, ErrorCode, NodeId, Uuid};
 
 use super::{LifecycleError, error_of};
 
@@ -24,9 +25,9 @@ pub struct Registration {
     /// Drawn at random at each start.
     pub incarnation_id: Uuid,
     /// Endpoints by the names of their listeners.
-    pub listeners: SortedMap<String, Endpoint>,
+    pub listeners: BTreeMap<String, Endpoint>,
     /// Levels that it supports.
-    pub features: SortedMap<String, VersionRange>,
+    pub features: BTreeMap<String, VersionRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
     /// The ids of its log directories that are online.

@@ -1,11 +1,12 @@
 //! Takes partitions into service and out of it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use metadata::{MetadataImage, PartitionImage, TopicImage};
 use protocol::link_codes::LinkState;
 use storage::Log;
-use types::{LeaderEpoch, NodeId, PartitionIndex, SortedSet, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition, TopicPartition};
 
 use super::unopened;
 use crate::Broker;
@@ -38,7 +39,7 @@ pub(super) fn host(
     topic: &TopicImage,
     index: PartitionIndex,
     partition: &PartitionImage,
-    made: &SortedSet<TopicIdPartition>,
+    made: &BTreeSet<TopicIdPartition>,
 ) -> Option<Followed> {
     let id = TopicIdPartition { topic_id: topic.id, partition: index };
     if let Some(hosted) = broker.partitions().get(&id) {

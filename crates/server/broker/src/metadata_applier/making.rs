@@ -1,10 +1,11 @@
 //! Makes the logs of many new partitions at the same time: the disk syncs them together.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use metadata::{MetadataImage, PartitionImage, TopicChange};
 use storage::log_dirs::NewLog;
-use types::{Mutex, SortedSet, TopicIdPartition, TopicPartition};
+use types::{Mutex, TopicIdPartition, TopicPartition};
 
 use crate::Broker;
 
@@ -19,14 +20,14 @@ const MADE_TOGETHER: usize = 32;
 pub(super) async fn make_logs(
     broker: &Arc<Broker>,
     image: &Arc<MetadataImage>,
-) -> SortedSet<TopicIdPartition> {
+) -> BTreeSet<TopicIdPartition> {
     let missing = missing(broker, image);
     let workers = missing.len().min(MADE_AT_ONCE);
     if workers < 2 {
-        return SortedSet::new();
+        return BTreeSet::new();
     }
     let together = missing.len().div_ceil(workers).min(MADE_TOGETHER);
-    let (missing, made) = (Arc::new(Mutex::new(missing)), Arc::new(Mutex::new(SortedSet::new())));
+    let (missing, made) = (Arc::new(Mutex::new(missing)), Arc::new(Mutex::new(BTreeSet::new())));
     let blocking = broker.partitions().blocking();
     let work = || {
         let (broker, missing, made) = (broker.clone(), missing.clone(), made.clone());

@@ -13,13 +13,14 @@ mod settings;
 mod start;
 mod unopened;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use metadata::{MetadataImage, TopicChange};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
-use types::{NodeId, SortedMap, SortedSet, TopicIdPartition};
+use types::{NodeId, TopicIdPartition};
 
 use crate::Broker;
 
@@ -78,11 +79,11 @@ async fn apply_newest(broker: &Arc<Broker>, images: &mut watch::Receiver<Arc<Met
 }
 
 /// Brings the partitions in agreement with `image`. Those in `made` have their logs already.
-fn apply(broker: &Arc<Broker>, image: Arc<MetadataImage>, made: &SortedSet<TopicIdPartition>) {
+fn apply(broker: &Arc<Broker>, image: Arc<MetadataImage>, made: &BTreeSet<TopicIdPartition>) {
     let _hosting = broker.partitions().hosting();
     let before = broker.metadata().image();
     let changes = image.topics.changes_since(&before.topics);
-    let mut deleted = SortedMap::new();
+    let mut deleted = BTreeMap::new();
     let mut followed = Vec::new();
     settings::apply_origins(broker, &before, &image);
     for change in &changes {

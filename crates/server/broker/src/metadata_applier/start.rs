@@ -1,12 +1,12 @@
 //! The start: logs in the data directories are opened, created, set aside or deleted.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use metadata::MetadataImage;
 use storage::Log;
 use storage::log_dirs::{DirectoryKind, FoundLog};
-use types::{Mutex, NodeId, ReplicaDurability, SortedSet, TopicIdPartition, TopicPartition};
+use types::{Mutex, NodeId, ReplicaDurability, TopicIdPartition, TopicPartition};
 
 use super::hosting::{host, serve};
 use super::{settings, unopened};
@@ -135,7 +135,7 @@ fn sort_out(broker: &Broker) -> Result<FoundLogs, BeginError> {
     };
     let all = dirs.find_assigned(is_assigned)?;
     let current = all.iter().filter(|found| found.name.kind == DirectoryKind::Current);
-    let with_log: SortedSet<TopicPartition> = current.map(|found| found.name.partition.clone()).collect();
+    let with_log: BTreeSet<TopicPartition> = current.map(|found| found.name.partition.clone()).collect();
     for found in all {
         let is_alone = !with_log.contains(&found.name.partition);
         match found.name.kind {
@@ -256,7 +256,7 @@ fn create_missing(broker: &Arc<Broker>) {
             let name = TopicPartition { topic: topic.name.clone(), partition: *index };
             let is_ours = partition.replicas.contains(&broker.identity().node_id);
             if is_ours && !broker.partitions().log_dirs().has_log_of(&name) {
-                let hosted = host(broker, &image, topic, *index, partition, &SortedSet::new());
+                let hosted = host(broker, &image, topic, *index, partition, &BTreeSet::new());
                 hosted.into_iter().for_each(|it| it.notify(broker));
             }
         }

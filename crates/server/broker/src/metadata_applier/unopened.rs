@@ -1,9 +1,10 @@
 //! Logs that could not be opened or created: the reason, and further attempts.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use storage::log_dirs::{FoundLog, OpenLogError};
-use types::{SortedSet, TopicIdPartition};
+use types::TopicIdPartition;
 
 use super::hosting::host;
 use super::start::{is_claimed, open};
@@ -47,7 +48,7 @@ fn make_again(broker: &Arc<Broker>, id: TopicIdPartition) {
     let topic = image.topics.by_id(id.topic_id);
     match topic.and_then(|topic| Some((topic, topic.partition(id.partition)?))) {
         Some((topic, partition)) if partition.replicas.contains(&broker.identity().node_id) => {
-            let hosted = host(broker, &image, topic, id.partition, partition, &SortedSet::new());
+            let hosted = host(broker, &image, topic, id.partition, partition, &BTreeSet::new());
             hosted.into_iter().for_each(|it| it.notify(broker));
         }
         _ => drop(broker.partitions().unopened_logs().forget(&id)),

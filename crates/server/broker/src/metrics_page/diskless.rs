@@ -1,8 +1,9 @@
 //! The uploads of diskless topics, their bytes across zones, and the deletion of their objects.
 
+use std::collections::BTreeMap;
+
 use ::metrics::items::diskless as items;
 use ::metrics::{Metric, Page};
-use types::SortedMap;
 
 use crate::diskless::Diskless;
 use crate::partitions::Partitions;
@@ -35,7 +36,7 @@ pub(super) fn write(service: &Diskless, partitions: &Partitions, page: &mut Page
             collection.is_stopped(&image) || collection.failure.is_some(),
         );
     }
-    let (all, mut sums) = (partitions.all(), SortedMap::<&str, [u64; 4]>::new());
+    let (all, mut sums) = (partitions.all(), BTreeMap::<&str, [u64; 4]>::new());
     for partition in all.iter().filter(|it| it.log().config().storage_mode.may_have_pointers()) {
         let bytes = partition.tier().activity.lock().bytes;
         let values =

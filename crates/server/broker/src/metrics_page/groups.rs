@@ -1,9 +1,10 @@
 //! Groups, their members, and what has happened to them.
 
+use std::collections::BTreeMap;
+
 use ::metrics::Page;
 use ::metrics::items::{exported_topics as exported, groups};
 use group_coordinator::GroupEvent;
-use types::SortedMap;
 
 use crate::coordinators::groups::{GroupCoordinator, KnownGroups};
 use crate::share_groups::ShareGroups;
@@ -12,7 +13,7 @@ pub(super) fn write(known: &KnownGroups, page: &mut Page) {
     page.add(&groups::PARTITIONS, &["active"], known.shards);
     page.add(&groups::PARTITIONS, &["loading"], known.shards_loading);
     let mut offsets = 0_u64;
-    let mut by_state: SortedMap<(&str, &str), u64> = SortedMap::new();
+    let mut by_state: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     for group in &known.groups {
         *by_state.entry((group.protocol, group.state)).or_default() += 1;
         offsets += group.committed.len() as u64;

@@ -1,13 +1,14 @@
 //! What the coordinator of a group needs for its lag from partitions without a replica here: their ends, and when the records that
 //! wait were written. Their leaders know both.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use metadata::MetadataImage;
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::messages::list_offsets_response::ListOffsetsPartitionResponse;
-use types::{NodeId, Offset, PartitionIndex, SortedMap, SortedSet, TopicPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
 use crate::{Broker, Peers, record_times};
 
@@ -18,14 +19,14 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 const LATEST: i64 = -1;
 
 /// Partitions, and the offsets in them that groups have committed.
-type Committed = SortedMap<TopicPartition, SortedSet<Offset>>;
+type Committed = BTreeMap<TopicPartition, BTreeSet<Offset>>;
 
 /// What the leaders of partitions say.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RemoteOffsets {
-    high_watermarks: SortedMap<TopicPartition, Offset>,
+    high_watermarks: BTreeMap<TopicPartition, Offset>,
     /// When the first record at or after an offset was written.
-    written_ms: SortedMap<(TopicPartition, Offset), i64>,
+    written_ms: BTreeMap<(TopicPartition, Offset), i64>,
 }
 
 impl RemoteOffsets {
@@ -36,7 +37,7 @@ impl RemoteOffsets {
         offsets: Vec<(&TopicPartition, Offset)>,
     ) -> Self {
         let image = broker.metadata().image();
-        let mut asked: SortedMap<NodeId, Committed> = SortedMap::new();
+        let mut asked: BTreeMap<NodeId, Committed> = BTreeMap::new();
         for (partition, offset) in offsets {
             let topic = image.topics.by_name(&partition.topic);
             let state = topic.and_then(|topic| topic.partition(partition.partition));
@@ -70,7 +71,7 @@ impl RemoteOffsets {
         mut committed: Committed,
     ) -> Self {
         let mut found = Self::default();
-        let no_offsets = SortedSet::new();
+        let no_offsets = BTreeSet::new();
         let ends = request(committed.keys().map(|partition| (partition, &no_offsets)));
         for (name, answer) in call(peers, image, leader, &ends).await {
             found.high_watermarks.insert(name, Offset(answer.offset));
@@ -107,7 +108,7 @@ impl RemoteOffsets {
 
 /// Asks for the ends of these partitions, and when the records at these offsets were written.
 fn request<'a>(
-    partitions: impl Iterator<Item = (&'a TopicPartition, &'a SortedSet<Offset>)>,
+    partitions: impl Iterator<Item = (&'a TopicPartition, &'a BTreeSet<Offset>)>,
 ) -> ListOffsetsRequest {
     let mut topics: Vec<ListOffsetsTopic> = Vec::new();
     for (TopicPartition { topic, partition }, offsets) in partitions {

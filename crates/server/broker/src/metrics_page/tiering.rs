@@ -1,8 +1,9 @@
 //! What is in remote storage, and what is done there.
 
+use std::collections::BTreeMap;
+
 use ::metrics::items::tiering;
 use ::metrics::{Metric, Page};
-use types::SortedMap;
 
 use super::PageContent;
 use crate::partition::{Partition, TierSummary};
@@ -41,7 +42,7 @@ pub(super) fn write(tier: &TieredStorage, partitions: &Partitions, content: Page
         COUNTERS.iter().for_each(|(counted, metric)| page.add(metric, &[&topic], counts[*counted as usize]));
     }
     let all = partitions.all();
-    let mut sums = SortedMap::from([("", [0; SUMS.len()])]);
+    let mut sums = BTreeMap::from([("", [0; SUMS.len()])]);
     for (partition, status) in all.iter().filter_map(|partition| Some((partition, partition.known_tier()?))) {
         let (summary, requests) = (partition.tier_summary(), status.meter.requests());
         if let Some(summary) = summary.as_ref().filter(|_| content.partitions) {

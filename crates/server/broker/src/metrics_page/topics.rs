@@ -1,16 +1,18 @@
 //! What clients write and read, by topic and in all.
 
+use std::collections::BTreeMap;
+
 use ::metrics::Page;
 use ::metrics::items::{exported_topics as exported, topics};
 use metadata::MetadataImage;
-use types::{NodeId, PartitionIndex, SortedMap, TopicName};
+use types::{NodeId, PartitionIndex, TopicName};
 
 use crate::partition::TrafficCounts;
 use crate::partitions::Partitions;
 
 pub(super) fn write(partitions: &Partitions, image: &MetadataImage, page: &mut Page) {
     // The former counts are read last: a partition that is removed meanwhile counts twice for a moment, not never.
-    let mut by_topic: SortedMap<TopicName, TrafficCounts> = SortedMap::new();
+    let mut by_topic: BTreeMap<TopicName, TrafficCounts> = BTreeMap::new();
     let mut all = TrafficCounts::default();
     for partition in partitions.all() {
         let counts = partition.traffic().counts();

@@ -1,8 +1,9 @@
 //! Requests that wait, and the causes that `milena why` and `milena doctor` name.
 
+use std::collections::BTreeMap;
+
 use ::metrics::Page;
 use ::metrics::items::purgatories;
-use types::SortedMap;
 use waits::{Explanation, QueueWait};
 
 use crate::Broker;
@@ -16,7 +17,7 @@ pub(super) fn write(broker: &Broker, known: &KnownGroups, held_back: &[QueueWait
         page.add(&purgatories::SIZE, &[operation], watches);
         page.add(&purgatories::OPERATIONS, &[operation], waits);
     }
-    let mut by_code: SortedMap<String, u64> = SortedMap::new();
+    let mut by_code: BTreeMap<String, u64> = BTreeMap::new();
     let mut count =
         |explanation: Explanation| *by_code.entry(explanation.code.into_owned()).or_default() += 1;
     for (_, defect) in &broker.partitions().why_node().defects {

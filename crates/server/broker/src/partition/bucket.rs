@@ -1,13 +1,14 @@
 //! What the bucket keeps a partition from doing. A log that may have lost records is *held* until it is compared with the bucket, and a
 //! cluster that no longer owns its objects is *fenced*. So are the saved topics of a starting broker, until it knows the owner.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use backup::{Replacement, Selection};
 use bytes::Bytes;
 use storage::TierStart;
 use tokio::sync::Notify;
-use types::{LeaderEpoch, Mutex, Offset, SortedSet, TopicIdPartition, Uuid};
+use types::{LeaderEpoch, Mutex, Offset, TopicIdPartition, Uuid};
 
 use super::{FollowError, Partition, PartitionAppendError, ReplicationProgress};
 
@@ -18,7 +19,7 @@ pub(crate) struct BucketGate {
     is_fenced: AtomicBool,
     fence: Mutex<Fence>,
     /// The partitions whose logs were missing at the start, or are shorter than those in the bucket.
-    pub(crate) gone: Mutex<SortedSet<TopicIdPartition>>,
+    pub(crate) gone: Mutex<BTreeSet<TopicIdPartition>>,
     /// Notified when a partition that is held can be found among the broker's partitions.
     pub(crate) held: Notify,
 }
@@ -29,7 +30,7 @@ pub(crate) struct Fence {
     /// With `Some`, all that are tiered, diskless or selected.
     pub(crate) replaced: Option<(Replacement, Selection)>,
     /// Those that wait for the first look at the owner marker.
-    pub(crate) unconfirmed: SortedSet<Uuid>,
+    pub(crate) unconfirmed: BTreeSet<Uuid>,
 }
 
 impl BucketGate {

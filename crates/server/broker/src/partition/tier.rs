@@ -1,5 +1,6 @@
 //! What is known of a partition in remote storage, for `milena why` and the metrics. The service of tiered storage writes it down.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Sum;
 use std::sync::MutexGuard;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use remote_storage::Meter;
 use storage::ReadError;
 use tiering::Requests;
 use tokio::time::Instant;
-use types::{LeaderEpoch, Mutex, Offset, SortedMap, SortedSet, Uuid};
+use types::{LeaderEpoch, Mutex, Offset, Uuid};
 use waits::{TierWait, TierWork};
 
 use super::activity::Activity;
@@ -54,9 +55,9 @@ pub struct TierSummary {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
     /// Segments with objects that the ledger does not know, and their bytes.
-    pub(crate) strays: SortedMap<Uuid, u64>,
+    pub(crate) strays: BTreeMap<Uuid, u64>,
     /// Finished copies that lack objects.
-    pub(crate) missing: SortedSet<Uuid>,
+    pub(crate) missing: BTreeSet<Uuid>,
 }
 
 /// See the module's text.
@@ -74,7 +75,7 @@ struct State {
     summary: Option<TierSummary>,
     /// The start of the segment that was to be copied at the last look.
     due: Option<Offset>,
-    failures: SortedMap<TierWork, Failure>,
+    failures: BTreeMap<TierWork, Failure>,
     suspected: Findings,
     confirmed: Findings,
 }

@@ -1,8 +1,10 @@
 //! What this broker keeps where (KIP-113, KIP-827).
 
+use std::collections::BTreeSet;
+
 use ::io::disk::VolumeSpace;
 use metadata::MetadataImage;
-use types::{ColdSort, SortedSet, TopicIdPartition, TopicPartition};
+use types::{TopicIdPartition, TopicPartition};
 
 use super::Partitions;
 
@@ -35,7 +37,7 @@ pub struct DescribedReplica {
 impl Partitions {
     /// Every data directory, in the order of `log.dirs`. Asks the file system. Only the replicas of the `asked` partitions are listed;
     /// `None` stands for all partitions.
-    pub fn describe_log_dirs(&self, asked: Option<&SortedSet<TopicPartition>>) -> Vec<DescribedLogDir> {
+    pub fn describe_log_dirs(&self, asked: Option<&BTreeSet<TopicPartition>>) -> Vec<DescribedLogDir> {
         let image = self.metadata.image();
         let described = self.log_dirs.describe_with(asked).into_iter().map(|directory| {
             let replicas = directory.logs.into_iter().map(|(partition, log)| DescribedReplica {
@@ -58,7 +60,7 @@ impl Partitions {
                 is_future: true,
             });
             let mut replicas: Vec<_> = replicas.chain(copies).collect();
-            replicas.cold_sort_by(|a, b| a.partition.cmp(&b.partition));
+            replicas.sort_by(|a, b| a.partition.cmp(&b.partition));
             DescribedLogDir {
                 path: directory.path.to_string_lossy().into_owned(),
                 is_cordoned: directory.is_cordoned && image.metadata_version().has_cordoned_log_dirs(),

@@ -1,6 +1,8 @@
 //! What clients did with partitions that this broker does not host any more: the counters of their topics must not decrease.
 
-use types::{SortedMap, TopicName};
+use std::collections::BTreeMap;
+
+use types::TopicName;
 
 use crate::partition::TrafficCounts;
 
@@ -8,7 +10,7 @@ use crate::partition::TrafficCounts;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FormerTraffic {
     /// Of topics that still existed.
-    pub(crate) by_topic: SortedMap<TopicName, TrafficCounts>,
+    pub(crate) by_topic: BTreeMap<TopicName, TrafficCounts>,
     /// Of all.
     pub(crate) all: TrafficCounts,
 }

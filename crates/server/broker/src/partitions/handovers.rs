@@ -1,11 +1,12 @@
 //! Which leaderships this broker wants to give away, and its attempts; [`crate::handover_driver`] makes them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::MutexGuard;
 use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use types::{Mutex, NodeId, SortedMap, SortedSet, TopicIdPartition};
+use types::{Mutex, NodeId, TopicIdPartition};
 
 /// How long no further attempt is made for a partition: the disk of the next leader may be full, too.
 const PAUSE: Duration = Duration::from_secs(5 * 60);
@@ -22,8 +23,8 @@ pub(crate) struct Handovers {
 
 #[derive(Debug, Default)]
 struct State {
-    due: SortedSet<TopicIdPartition>,
-    tried: SortedMap<TopicIdPartition, Attempt>,
+    due: BTreeSet<TopicIdPartition>,
+    tried: BTreeMap<TopicIdPartition, Attempt>,
 }
 
 /// The state of a transfer.
@@ -69,7 +70,7 @@ impl Handovers {
     }
 
     /// The next ones, as soon as there are any.
-    pub(crate) async fn take(&self) -> SortedSet<TopicIdPartition> {
+    pub(crate) async fn take(&self) -> BTreeSet<TopicIdPartition> {
         loop {
             let due = std::mem::take(&mut self.lock().due);
             if !due.is_empty() {

@@ -1,14 +1,15 @@
 //! Why logs of partitions that belong here are not open.
 
+use std::collections::BTreeMap;
 use std::sync::MutexGuard;
 
 use storage::log_dirs::FoundLog;
-use types::{Mutex, SortedMap, TopicIdPartition};
+use types::{Mutex, TopicIdPartition};
 
 /// The partitions whose logs could not be opened or created.
 #[derive(Debug, Default)]
 pub(crate) struct UnopenedLogs {
-    by_partition: Mutex<SortedMap<TopicIdPartition, Unopened>>,
+    by_partition: Mutex<BTreeMap<TopicIdPartition, Unopened>>,
 }
 
 /// Why a log is not open.
@@ -77,7 +78,7 @@ impl UnopenedLogs {
         to_try.map(|(id, _)| *id).collect()
     }
 
-    fn lock(&self) -> MutexGuard<'_, SortedMap<TopicIdPartition, Unopened>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicIdPartition, Unopened>> {
         self.by_partition.lock()
     }
 }

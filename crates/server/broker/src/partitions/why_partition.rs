@@ -1,10 +1,12 @@
 //! What waits at a partition, and what holds it: everything is looked up in memory, under the locks of one look.
 
+use std::collections::BTreeMap;
+
 use config::StorageMode;
 use metadata::{ClusterImage, MetadataImage, PartitionImage};
 use tokio::time::Instant;
 use types::measures::ReplicaCounts;
-use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, SortedMap, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
 use waits::{OpenTransaction, PartitionWait, TierWait, UnopenedLog, WaitingFetch};
 
 use super::Partitions;
@@ -237,8 +239,8 @@ impl Partitions {
     }
 
     /// The partitions whose logs were incomplete when they were opened.
-    pub(crate) fn records_lost(&self) -> SortedMap<TopicPartition, PartitionWait> {
-        let mut lost: SortedMap<TopicPartition, Vec<String>> = SortedMap::new();
+    pub(crate) fn records_lost(&self) -> BTreeMap<TopicPartition, PartitionWait> {
+        let mut lost: BTreeMap<TopicPartition, Vec<String>> = BTreeMap::new();
         for finding in self.log_dirs.findings() {
             lost.entry(finding.partition).or_default().push(finding.missing);
         }

@@ -1,5 +1,6 @@
 //! The logs that one fetcher writes to. Responses of the leader are appended to them, or change the next requests.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use protocol::Records;
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
 use storage::AppendTarget;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, SortedMap, TopicIdPartition, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
 
 use super::ReplicaFetcherManager;
 use super::leader::{Asked, Ranged};
@@ -27,11 +28,11 @@ pub(super) struct Copies {
     /// `replica.fetch.backoff.ms`.
     backoff: Duration,
     followers: Followers,
-    partitions: SortedMap<TopicIdPartition, Arc<Partition>>,
+    partitions: BTreeMap<TopicIdPartition, Arc<Partition>>,
     /// What last went wrong with a partition, so that it is logged once.
-    troubles: SortedMap<TopicIdPartition, String>,
+    troubles: BTreeMap<TopicIdPartition, String>,
     /// How long the partitions wait whose leader does not know yet that it leads.
-    waits: SortedMap<TopicIdPartition, Duration>,
+    waits: BTreeMap<TopicIdPartition, Duration>,
     /// Partitions for which the driver is to ask remote storage where they go on.
     below_tier: Vec<Following>,
 }
@@ -75,9 +76,9 @@ impl Copies {
             began_at: Instant::now(),
             backoff,
             followers: Followers::default(),
-            partitions: SortedMap::new(),
-            troubles: SortedMap::new(),
-            waits: SortedMap::new(),
+            partitions: BTreeMap::new(),
+            troubles: BTreeMap::new(),
+            waits: BTreeMap::new(),
             below_tier: Vec::new(),
         }
     }

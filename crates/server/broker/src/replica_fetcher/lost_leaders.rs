@@ -3,12 +3,13 @@
 //! Clients notice the death of a leader at the same time, and ask for the new one. An answer from before the election ends
 //! the quick retries of librdkafka, whose next question comes up to a second later.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use metadata::MetadataImage;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 use crate::AppliedMetadata;
 
@@ -18,7 +19,7 @@ const GRACE_PERIOD: Duration = Duration::from_millis(300);
 /// When the connections to leaders were lost. It has at most one entry for each broker.
 #[derive(Debug, Default)]
 pub struct LostLeaders {
-    since: watch::Sender<SortedMap<NodeId, Instant>>,
+    since: watch::Sender<BTreeMap<NodeId, Instant>>,
 }
 
 impl LostLeaders {

@@ -1,11 +1,12 @@
 //! Which partition is copied from which leader, and by which fetcher.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 
 use storage::TierStart;
 use tokio::sync::Notify;
 use types::java_order::hash_of_text;
-use types::{LeaderEpoch, Mutex, NodeId, SortedMap, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, Mutex, NodeId, TopicIdPartition, TopicPartition};
 
 use crate::partition::{Partition, TierError};
 
@@ -35,8 +36,8 @@ pub(crate) struct ReplicaFetchers {
 struct State {
     /// `num.replica.fetchers`.
     fetchers_per_leader: u32,
-    following: SortedMap<TopicIdPartition, (FetcherId, Following)>,
-    inboxes: SortedMap<FetcherId, Arc<Inbox>>,
+    following: BTreeMap<TopicIdPartition, (FetcherId, Following)>,
+    inboxes: BTreeMap<FetcherId, Arc<Inbox>>,
     unstarted: Vec<FetcherId>,
 }
 
@@ -51,7 +52,7 @@ pub(super) struct Inbox {
 #[derive(Debug, Default)]
 pub(super) struct News {
     /// Partitions that come to the fetcher, or leave it (`None`).
-    pub(super) changes: SortedMap<TopicIdPartition, Option<Following>>,
+    pub(super) changes: BTreeMap<TopicIdPartition, Option<Following>>,
     /// Partitions whose logs have been synced, or never will be ([`Partition::has_sync_failed`]).
     pub(super) synced: Vec<TopicIdPartition>,
     /// Partitions that were below the local start of their leader.

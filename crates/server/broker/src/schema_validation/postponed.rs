@@ -3,11 +3,12 @@
 //! A log accepts any sequence number from a producer that it does not know yet. So without this list, a producer's second batch would
 //! overtake the first one if only the second one has known ids.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use record::BatchHeader;
 use tokio::time::Instant;
-use types::{ProducerEpoch, ProducerId, SortedMap, TopicIdPartition};
+use types::{ProducerEpoch, ProducerId, TopicIdPartition};
 
 /// Beyond this number, the batch of the oldest producer is forgotten.
 const BATCHES_MAX: usize = 10_000;
@@ -16,7 +17,7 @@ const EXPECTED_FOR: Duration = Duration::from_secs(30);
 
 /// For each producer and partition, the first sequence number of the batch, and until when the batch is expected.
 #[derive(Debug, Default)]
-pub(super) struct Postponed(SortedMap<(ProducerId, ProducerEpoch, TopicIdPartition), (i32, Instant)>);
+pub(super) struct Postponed(BTreeMap<(ProducerId, ProducerEpoch, TopicIdPartition), (i32, Instant)>);
 
 impl Postponed {
     pub(super) fn insert(&mut self, partition: TopicIdPartition, batch: &BatchHeader, now: Instant) {

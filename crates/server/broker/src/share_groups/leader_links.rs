@@ -1,8 +1,10 @@
 //! A member's connections to the leaders that this broker acts for.
 
+use std::collections::BTreeSet;
+
 use protocol::private_messages::share_locks_request::ShareLocksRequest;
 use tokio::sync::mpsc;
-use types::{Mutex, SortedSet, TopicIdPartition};
+use types::{Mutex, TopicIdPartition};
 
 use super::Job;
 use crate::Peers;
@@ -12,7 +14,7 @@ use crate::Peers;
 pub(super) struct LeaderLinks {
     pub(super) peers: Peers,
     /// The partitions of which the leaders know that the member has them. For a new one, a leader checks whether the group was reset.
-    pub(super) announced: Mutex<SortedSet<TopicIdPartition>>,
+    pub(super) announced: Mutex<BTreeSet<TopicIdPartition>>,
     jobs: mpsc::UnboundedSender<Job>,
 }
 

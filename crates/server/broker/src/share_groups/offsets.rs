@@ -1,6 +1,7 @@
 //! The requests that need both the group coordinator and the share coordinator. Once begun, a change of a group's offsets continues even if
 //! the client disconnects.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
@@ -11,7 +12,7 @@ use group_coordinator::share::{
 use group_coordinator::{DeleteGroup, GroupError};
 use share_coordinator::{DeleteState, InitializeState, ReadSummary, SharePartitionKey, ShareState};
 use storage::OffsetQuery;
-use types::{ErrorCode, LeaderEpoch, Offset, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition, Uuid};
 
 use super::ShareGroups;
 use super::persister::StateCall;
@@ -22,7 +23,7 @@ use crate::coordinators::{Asked, Unavailable};
 const CALLS_MAX: usize = 256;
 
 /// The result for each partition.
-type Results<T> = SortedMap<TopicIdPartition, Result<T, ErrorCode>>;
+type Results<T> = BTreeMap<TopicIdPartition, Result<T, ErrorCode>>;
 
 /// Why a whole request is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -103,19 +104,19 @@ impl ShareGroups {
     pub fn delete_offsets(
         self: &Arc<Self>,
         request: DeleteShareOffsets,
-    ) -> impl Future<Output = Result<SortedMap<Uuid, Result<(), ErrorCode>>, ShareOffsetsError>> + use<> {
+    ) -> impl Future<Output = Result<BTreeMap<Uuid, Result<(), ErrorCode>>, ShareOffsetsError>> + use<> {
         let service = self.clone();
         let group_id = request.group_id.clone();
         let asked = self.parts.groups.ask(&group_id, request);
         or_stopped(self.detached(async move {
             let calls =
                 asked.answer().await??.into_iter().map(|partition| (partition, DeleteState)).collect();
-            let mut topics = SortedMap::new();
+            let mut topics = BTreeMap::new();
             for (partition, result) in service.persist_all(&group_id, calls).await {
                 let of_topic = topics.entry(partition.topic_id).or_insert(Ok(()));
                 *of_topic = of_topic.and(result);
             }
-            let deleted: SortedSet<Uuid> =
+            let deleted: BTreeSet<Uuid> =
                 topics.iter().filter(|(_, result)| result.is_ok()).map(|(id, _)| *id).collect();
             let changed = StateChanged { group_id: group_id.clone(), deleted, ..StateChanged::default() };
             service.parts.groups.ask(&group_id, changed).answer().await??;

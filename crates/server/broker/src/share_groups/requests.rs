@@ -9,13 +9,14 @@
 //!
 //! If the client disconnects, the future is dropped. Steps 1 and 2 stay in effect.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use share_coordinator::partition::Acknowledgement;
 use share_coordinator::sessions::ShareMember;
-use types::{SortedMap, TopicIdPartition};
+use types::TopicIdPartition;
 
 use super::ShareGroups;
 use super::fetch::{ShareFetch, ShareFetchError, ShareRead};
@@ -57,7 +58,7 @@ pub struct ShareFetchOutcome {
 impl ShareGroups {
     /// ShareAcknowledge: applies the acknowledgements before returning. The returned future waits until the acknowledgements are durable.
     pub fn acknowledge(&self, request: &ShareAcknowledge) -> BoxFuture<'static, AcknowledgeResults> {
-        let (mut applied, mut of_leaders) = (Vec::new(), SortedMap::<_, Vec<_>>::new());
+        let (mut applied, mut of_leaders) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for partition @ (id, acknowledgements) in &request.partitions {
             match request.zone.as_ref().and_then(|zone| zone.leader_of(*id)) {
                 Some(leader) => of_leaders.entry(leader).or_default().push(partition),

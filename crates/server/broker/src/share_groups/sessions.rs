@@ -4,6 +4,7 @@
 
 mod in_flight;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use share_coordinator::SharePartitionKey;
 use share_coordinator::partition::{AcknowledgeError, Acknowledgement, SharePartition};
 use share_coordinator::sessions::{OPEN_EPOCH, SessionError, Sessions, ShareMember};
 use tokio::time::{Instant, sleep, timeout_at};
-use types::{ErrorCode, LeaderEpoch, SortedMap, SortedSet, TopicIdPartition};
+use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use super::ShareGroups;
 use super::leader_links::LeaderLinks;
@@ -26,21 +27,21 @@ const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) struct Registry {
     sessions: Sessions,
     /// The share partitions in memory, by group id.
-    share_partitions: SortedMap<Arc<str>, SortedMap<TopicIdPartition, Arc<LedSharePartition>>>,
+    share_partitions: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<LedSharePartition>>>,
     /// The ids of the connections that have opened a session. For each connection, a background job waits until the connection closes, and
     /// then ends the connection's sessions.
-    watched_connections: SortedSet<u64>,
+    watched_connections: BTreeSet<u64>,
     /// The connections to the leaders, for the members that take this broker for one.
-    links: SortedMap<ShareMember, Arc<LeaderLinks>>,
+    links: BTreeMap<ShareMember, Arc<LeaderLinks>>,
 }
 
 impl Registry {
     pub(super) fn new(sessions_max: usize) -> Self {
         Self {
             sessions: Sessions::new(sessions_max),
-            share_partitions: SortedMap::new(),
-            watched_connections: SortedSet::new(),
-            links: SortedMap::new(),
+            share_partitions: BTreeMap::new(),
+            watched_connections: BTreeSet::new(),
+            links: BTreeMap::new(),
         }
     }
 
@@ -201,7 +202,7 @@ impl ShareGroups {
         registry.links.remove(member);
         let limits = self.limits(&member.group_id);
         for share_partition in
-            registry.share_partitions.get(&member.group_id).into_iter().flat_map(SortedMap::values)
+            registry.share_partitions.get(&member.group_id).into_iter().flat_map(BTreeMap::values)
         {
             share_partition.change(|partition| partition.release(&member.member_id, &limits));
             share_partition.changed.notify_one();

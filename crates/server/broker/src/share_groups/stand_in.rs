@@ -3,6 +3,7 @@
 //!
 //! Each member has its own connections to the leaders (`leader_links`).
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use share_coordinator::partition::{Acknowledgement, AcquiredRecords};
 use share_coordinator::sessions::ShareMember;
 use storage::IoMode;
 use tokio::time::Instant;
-use types::{ErrorCode, NodeId, Offset, PartitionIndex, SortedMap, TopicIdPartition};
+use types::{ErrorCode, NodeId, Offset, PartitionIndex, TopicIdPartition};
 
 use super::ShareGroups;
 use super::fetch::{Results, ShareFetch, ShareFetchError, ShareRead};
@@ -83,7 +84,7 @@ impl ShareGroups {
     #[io::boxed]
     pub(super) async fn fetch_standing_in(self: Arc<Self>, fetch: ShareFetch, zone: ClientZone) -> Results {
         let deadline = Instant::now() + fetch.max_wait;
-        let mut by_leader = SortedMap::<_, Vec<_>>::new();
+        let mut by_leader = BTreeMap::<_, Vec<_>>::new();
         fetch
             .partitions
             .iter()

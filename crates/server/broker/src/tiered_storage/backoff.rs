@@ -6,12 +6,13 @@
 //! What looks like an outage may be a few partitions that the store always refuses. The partition that began to fail last is the most likely
 //! to succeed, so it does not wait for the shared pause.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use remote_storage::Cause;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout_at};
-use types::{Mutex, SortedMap, TopicIdPartition};
+use types::{Mutex, TopicIdPartition};
 
 use crate::partition::TierError;
 
@@ -20,7 +21,7 @@ const REMEMBERED: Duration = Duration::from_secs(3600);
 
 #[derive(Debug, Default)]
 pub(super) struct Backoff {
-    failed: Mutex<SortedMap<TopicIdPartition, Failure>>,
+    failed: Mutex<BTreeMap<TopicIdPartition, Failure>>,
     /// The partition that most recently began to fail with an error that looks like an outage.
     newest: Mutex<Option<TopicIdPartition>>,
     /// The shared pause; `None` unless there is an outage.

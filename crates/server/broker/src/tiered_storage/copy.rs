@@ -1,5 +1,6 @@
 //! Copies the closed segments of a partition to remote storage, one segment at a time.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use io::FileRegion;
 use remote_storage::{Cause, Index, NewSegment};
 use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
 use tiering::{Change, Cleaned, Event, RemoteSegment, SegmentId, SegmentState};
-use types::{LeaderEpoch, SortedMap};
+use types::LeaderEpoch;
 
 use super::inspection::{is_due, update_tiered_end};
 use super::ledger_topic::Shard;
@@ -176,7 +177,7 @@ impl TieredStorage {
 
 pub(super) fn by_kind(
     SegmentIndexes { offsets, times, producers, epochs, transactions }: SegmentIndexes,
-) -> SortedMap<Index, Vec<u8>> {
+) -> BTreeMap<Index, Vec<u8>> {
     let always = [
         (Index::Offsets, offsets),
         (Index::Times, times),

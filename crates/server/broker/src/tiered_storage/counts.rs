@@ -1,8 +1,9 @@
 //! The counters of remote storage, by topic.
 
+use std::collections::BTreeMap;
 use std::sync::MutexGuard;
 
-use types::{Mutex, SortedMap, TopicName};
+use types::{Mutex, TopicName};
 
 /// The kinds of counters.
 #[derive(Clone, Copy, Debug)]
@@ -21,7 +22,7 @@ pub(crate) enum Counted {
 }
 
 /// The value of each [`Counted`] counter, by topic. The entry with the empty topic name holds the totals, which include deleted topics.
-type ByTopic = SortedMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
+type ByTopic = BTreeMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
 
 #[derive(Debug)]
 pub(crate) struct Counts(Mutex<ByTopic>);

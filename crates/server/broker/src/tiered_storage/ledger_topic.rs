@@ -1,7 +1,7 @@
 //! This broker's in-memory copy of the ledger, the list of remote segments in `__remote_log_metadata`. A *shard* is one partition of that
 //! topic. No task consumes the topic continuously. To get current data, a caller must first read the shard to its end.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};
 
 use bytes::Bytes;
@@ -11,8 +11,7 @@ use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicCo
 use record::{AnyBatch, BatchBuilder, BatchOptions};
 use tiering::{Change, Event, Ledger, Remark, SegmentState, ledger_partition};
 use types::{
-    ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock, SortedMap, TopicIdPartition,
-    Uuid,
+    ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock, TopicIdPartition, Uuid,
 };
 
 use crate::leaders::Leaders;
@@ -229,7 +228,7 @@ impl LedgerTopic {
 
     /// Reads all shards to their ends, and returns the results in partition order. Shards with the same leader are read one after another.
     pub(super) async fn all_current(&self) -> Result<Vec<Result<Arc<Shard>, TierError>>, TierError> {
-        let mut by_leader = SortedMap::<_, Vec<_>>::new();
+        let mut by_leader = BTreeMap::<_, Vec<_>>::new();
         for shard in self.shards()?.iter() {
             by_leader.entry(self.leaders.node_of(shard.id)).or_default().push(shard.clone());
         }
@@ -249,7 +248,7 @@ impl LedgerTopic {
             }
             outcomes
         };
-        let all: SortedMap<_, _> =
+        let all: BTreeMap<_, _> =
             join_all(by_leader.into_values().map(of_leader)).await.into_iter().flatten().collect();
         Ok(all.into_values().collect())
     }

@@ -3,12 +3,13 @@
 //! *Invariant:* the deletion of a lost segment is recorded only after a read has missed one of its objects, and finished copies have all
 //! its records. The ledger gets only the records of ordinary copies and deletions.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::TryStreamExt;
 use remote_storage::{Cause, Index, Meter, StoreError};
 use tiering::{Lineage, RemoteSegment, Repair, SegmentState};
-use types::{LeaderEpoch, SortedSet, Uuid};
+use types::{LeaderEpoch, Uuid};
 
 use super::TieredStorage;
 use super::copy::may_copy;
@@ -23,7 +24,7 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         epoch: LeaderEpoch,
         shard: &Arc<Shard>,
-        missing: &mut SortedSet<Uuid>,
+        missing: &mut BTreeSet<Uuid>,
     ) {
         let suspects: Vec<_> = (shard.state().ledger.tier(&partition.id()).entries())
             .filter(|it| it.state == SegmentState::CopyFinished && missing.contains(&it.segment.id.id))
@@ -51,7 +52,7 @@ impl TieredStorage {
         epoch: LeaderEpoch,
         shard: &Arc<Shard>,
         lost: &Arc<RemoteSegment>,
-        missing: &SortedSet<Uuid>,
+        missing: &BTreeSet<Uuid>,
     ) -> Result<bool, TierError> {
         let meter = &partition.tier().meter;
         let next_step = || {

@@ -4,6 +4,7 @@
 //! The kinds of work are copying, cleaning, recalling and deleting segments, and *sweeping*, which compares the store's objects with the ledger.
 //! The work runs in separate tasks. A partition has at most one running task of each kind.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use io::TaskSet;
 use metadata::{MetadataImage, TIERING_FEATURE};
 use tiering::ledger_partition;
 use tokio::time::{Instant, sleep};
-use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, SortedMap, SortedSet, TopicIdPartition};
+use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 use waits::TierWork;
 
 use super::TieredStorage;
@@ -38,11 +39,11 @@ type Hosted = (Arc<Partition>, Option<LeaderEpoch>);
 struct Rounds {
     tier: Arc<TieredStorage>,
     tasks: TaskSet<(TopicIdPartition, TierWork)>,
-    under_way: SortedSet<(TopicIdPartition, TierWork)>,
+    under_way: BTreeSet<(TopicIdPartition, TierWork)>,
     /// The partitions of deleted topics, each with the time at which this broker deletes the partition's remaining segments.
-    orphans: SortedMap<TopicIdPartition, Instant>,
+    orphans: BTreeMap<TopicIdPartition, Instant>,
     /// The partitions that this broker led in the previous round.
-    led: SortedSet<TopicIdPartition>,
+    led: BTreeSet<TopicIdPartition>,
     next_sweep: Instant,
     /// From when on all partitions of the ledger should be readable; `None` while it does not exist.
     ledger_due: Option<Instant>,
@@ -60,9 +61,9 @@ pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
     let mut rounds = Rounds {
         tier,
         tasks: TaskSet::new(),
-        under_way: SortedSet::new(),
-        orphans: SortedMap::new(),
-        led: SortedSet::new(),
+        under_way: BTreeSet::new(),
+        orphans: BTreeMap::new(),
+        led: BTreeSet::new(),
         next_sweep: Instant::now() + config.sweep_interval / 10,
         ledger_due: Some(Instant::now()),
     };

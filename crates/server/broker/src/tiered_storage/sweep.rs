@@ -3,13 +3,14 @@
 //! *Invariant:* the sweep removes only objects of segments that the ledger lists as deleted. Objects that the ledger does not list are
 //! reported but kept. If the ledger is damaged, such objects may hold the last copy of some records.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use tiering::{SegmentId, SegmentState};
 use tokio::sync::watch;
 use tokio::time::timeout;
-use types::{LeaderEpoch, Mutex, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{LeaderEpoch, Mutex, TopicIdPartition, Uuid};
 
 use super::TieredStorage;
 use crate::partition::{Findings, Partition, TierError};
@@ -22,9 +23,9 @@ const WANTED_WAIT: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(super) struct Sweeps {
     /// The partitions that are swept out of turn, and whether that sweep has begun.
-    wanted: watch::Sender<SortedMap<TopicIdPartition, bool>>,
+    wanted: watch::Sender<BTreeMap<TopicIdPartition, bool>>,
     /// The partitions whose lost segments are being copied again.
-    repairing: Mutex<SortedSet<TopicIdPartition>>,
+    repairing: Mutex<BTreeSet<TopicIdPartition>>,
 }
 
 impl Sweeps {
@@ -52,7 +53,7 @@ impl TieredStorage {
         };
         self.sweeps.wanted.send_modify(|wanted| wanted.retain(|id, _| is_swept(id)));
         let mut wanted = self.sweeps.wanted.subscribe();
-        _ = timeout(WANTED_WAIT, wanted.wait_for(SortedMap::is_empty)).await;
+        _ = timeout(WANTED_WAIT, wanted.wait_for(BTreeMap::is_empty)).await;
     }
 
     pub(super) async fn sweep(
@@ -85,7 +86,7 @@ impl TieredStorage {
             let state = shard.state();
             let entries =
                 state.ledger.tier(&id).entries().filter(|entry| entry.state == SegmentState::CopyFinished);
-            entries.map(|entry| entry.segment.id.id).collect::<SortedSet<Uuid>>()
+            entries.map(|entry| entry.segment.id.id).collect::<BTreeSet<Uuid>>()
         };
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
         self.removals.backoff.wait(id, config.backoff_max).await;

@@ -1,11 +1,12 @@
 //! Which shared objects the tails point to. A tail can have records that no log has any more, as after an unclean election, and no
 //! replica's floor protects their objects.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use backup::Ground;
 use protocol::private_messages::tail_index::TailPiece;
 use record::{Batches, ObjectId, Pointer};
 use remote_storage::ParcelKind;
-use types::{SortedMap, SortedSet};
 
 use super::TieredStorage;
 use super::backups::Failed;
@@ -16,11 +17,11 @@ use super::requests::{retried, unless_lost};
 const TAILS_AT_ONCE: usize = 8;
 
 /// For the name of a shared object, the different grounds of the pieces that point to it.
-type Grounds = SortedMap<String, Vec<Option<Ground>>>;
+type Grounds = BTreeMap<String, Vec<Option<Ground>>>;
 
 /// What the collector remembers of the tails, by their names, so that it downloads each at most twice.
 #[derive(Debug, Default)]
-pub(crate) struct TailPointers(SortedMap<String, Known>);
+pub(crate) struct TailPointers(BTreeMap<String, Known>);
 
 #[derive(Debug)]
 enum Known {
@@ -47,7 +48,7 @@ impl TailPointers {
         let image = tier.current_image().await?;
         // A ledger that is behind only keeps objects longer.
         _ = tier.ledger.all_current().await;
-        let mut log_starts = SortedMap::new();
+        let mut log_starts = BTreeMap::new();
         for known in self.0.values_mut() {
             let Known::Pieces(pieces) = known else { continue };
             for (piece, objects) in std::mem::take(pieces) {
@@ -73,7 +74,7 @@ impl TailPointers {
     async fn read_tails(&mut self, tier: &TieredStorage, floor: i64) -> Result<(), Failed> {
         let Some(source) = tier.source_id().filter(|_| tier.has_backups()) else { return Ok(()) };
         let mut listed = tier.segments.list_parcels(ParcelKind::Tail, Some(source)).await?;
-        let names: SortedSet<_> = listed.iter().map(|it| &it.id.name).collect();
+        let names: BTreeSet<_> = listed.iter().map(|it| &it.id.name).collect();
         // A listing may be short.
         self.0.retain(|name, known| known.has_pieces() || names.contains(name));
         listed.retain(|tail| {

@@ -9,6 +9,7 @@
 
 mod remote;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use tokio::time::Instant;
 use transaction_coordinator::{
     AddPartitions, Producer, TransactionError, TransactionReply, TransactionRequest, VerifyPartitions,
 };
-use types::{SortedSet, TopicPartition, TransactionVersion};
+use types::{TopicPartition, TransactionVersion};
 
 use crate::coordinators::transactions::{TRANSACTIONS_TOPIC, TransactionCoordinator};
 use crate::partition::{LeadershipError, Partition, VerificationGuard};
@@ -194,7 +195,7 @@ impl TransactionVerifier {
             Joining::ByWriting => TransactionRequest::AddPartitions(AddPartitions {
                 transactional_id: transactional_id.clone(),
                 producer,
-                partitions: SortedSet::from_iter(names),
+                partitions: BTreeSet::from_iter(names),
                 client_version: TransactionVersion::V2,
                 server_version: self.transactions.version(),
             }),

@@ -1,6 +1,8 @@
 //! The coordinator of a transaction on another broker: AddPartitionsToTxn as brokers send it to each other, version 4 and
 //! above.
 
+use std::collections::BTreeMap;
+
 use coordinator::Unavailable;
 use metadata::MetadataImage;
 use net::client::CallError;
@@ -9,7 +11,7 @@ use protocol::messages::add_partitions_to_txn_request::{
 };
 use protocol::messages::add_partitions_to_txn_response::AddPartitionsToTxnResponse;
 use transaction_coordinator::{Producer, TransactionError};
-use types::{ErrorCode, NodeId, SortedMap, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::{Joining, TransactionVerifier, VerificationError};
 
@@ -45,7 +47,7 @@ fn request(
     names: &[TopicPartition],
     joining: Joining,
 ) -> AddPartitionsToTxnRequest {
-    let mut topics = SortedMap::<&str, Vec<i32>>::new();
+    let mut topics = BTreeMap::<&str, Vec<i32>>::new();
     for name in names {
         topics.entry(&name.topic).or_default().push(name.partition.0);
     }
@@ -77,7 +79,7 @@ fn verified(
     }
     let ours =
         response.results_by_transaction.iter().filter(|result| result.transactional_id == transactional_id);
-    let mut codes = SortedMap::new();
+    let mut codes = BTreeMap::new();
     for topic in ours.flat_map(|result| &result.topic_results) {
         for partition in &topic.results_by_partition {
             codes.insert((&*topic.name, partition.partition_index), partition.partition_error_code);

@@ -1,11 +1,11 @@
 //! The task that serves every shard of the coordinator of transactions, while it answers, and every other broker that is to
 //! write markers.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use io::TaskSet;
-use types::SortedSet;
 
 use super::{TransactionMarkers, due, remote};
 
@@ -16,7 +16,7 @@ const PAUSE_AFTER_PANIC: Duration = Duration::from_secs(1);
 #[io::boxed]
 pub async fn run(markers: Arc<TransactionMarkers>) {
     let mut loaded = markers.transactions.shards().loaded();
-    let mut served = SortedSet::new();
+    let mut served = BTreeSet::new();
     let mut tasks = TaskSet::new();
     let mut senders = TaskSet::new();
     loop {

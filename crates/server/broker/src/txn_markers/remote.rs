@@ -3,6 +3,7 @@
 //!
 //! The caller of a write waits for its outcome. A marker whose caller has stopped waiting is not sent.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, MutexGuard};
 
 use protocol::messages::write_txn_markers_request::{
@@ -10,7 +11,7 @@ use protocol::messages::write_txn_markers_request::{
 };
 use protocol::messages::write_txn_markers_response::WriteTxnMarkersResponse;
 use tokio::sync::{Notify, oneshot};
-use types::{ErrorCode, Mutex, NodeId, SortedMap, SortedSet, TopicPartition};
+use types::{ErrorCode, Mutex, NodeId, TopicPartition};
 
 use super::TransactionMarkers;
 use super::write::{MarkerError, MarkerWrite};
@@ -21,7 +22,7 @@ use crate::coordinators::EndOfTransaction;
 #[derive(Debug)]
 pub(super) struct RemoteMarkers {
     peers: Peers,
-    by_broker: Mutex<SortedMap<NodeId, Queue>>,
+    by_broker: Mutex<BTreeMap<NodeId, Queue>>,
     has_new_broker: Notify,
 }
 
@@ -96,7 +97,7 @@ impl RemoteMarkers {
         waiting
     }
 
-    fn queues(&self) -> MutexGuard<'_, SortedMap<NodeId, Queue>> {
+    fn queues(&self) -> MutexGuard<'_, BTreeMap<NodeId, Queue>> {
         self.by_broker.lock()
     }
 }
@@ -141,21 +142,21 @@ impl Drop for Served<'_> {
 
 /// One marker of the request for all partitions of a transaction that come one after the other.
 fn request(markers: &[RemoteMarker]) -> WriteTxnMarkersRequest {
-    let mut ends: Vec<(EndOfTransaction, SortedMap<&str, SortedSet<i32>>)> = Vec::new();
+    let mut ends: Vec<(EndOfTransaction, BTreeMap<&str, BTreeSet<i32>>)> = Vec::new();
     for RemoteMarker { end, partition, .. } in markers {
         if ends.last().is_none_or(|(last, _)| last != end) {
-            ends.push((*end, SortedMap::new()));
+            ends.push((*end, BTreeMap::new()));
         }
         if let Some((_, topics)) = ends.last_mut() {
             topics.entry(&*partition.topic).or_default().insert(partition.partition.0);
         }
     }
-    let topic = |(name, partitions): (&str, SortedSet<i32>)| WritableTxnMarkerTopic {
+    let topic = |(name, partitions): (&str, BTreeSet<i32>)| WritableTxnMarkerTopic {
         name: name.to_owned(),
         partition_indexes: partitions.into_iter().collect(),
         ..Default::default()
     };
-    let marker = |(end, topics): (EndOfTransaction, SortedMap<&str, SortedSet<i32>>)| WritableTxnMarker {
+    let marker = |(end, topics): (EndOfTransaction, BTreeMap<&str, BTreeSet<i32>>)| WritableTxnMarker {
         producer_id: end.producer.0.0,
         producer_epoch: end.producer.1.0,
         transaction_result: end.is_committed,
@@ -169,7 +170,7 @@ fn request(markers: &[RemoteMarker]) -> WriteTxnMarkersRequest {
 
 /// Sends each caller its outcome. If the response omits a partition, its marker is sent again.
 fn complete(markers: Vec<RemoteMarker>, response: &WriteTxnMarkersResponse) {
-    let mut codes = SortedMap::new();
+    let mut codes = BTreeMap::new();
     for marker in &response.markers {
         for topic in &marker.topics {
             for partition in &topic.partitions {

@@ -1,5 +1,6 @@
 //! Access control by the ACLs in the metadata, as Kafka's StandardAuthorizer has it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -12,7 +13,7 @@ use security::acl::{
 };
 use security::{GroupSource, Identity, Principal};
 use tokio::time::Instant;
-use types::{Mutex, SortedSet};
+use types::Mutex;
 
 use crate::authorizer::{AccessPolicy, Operation, Resource, audit_details};
 
@@ -34,7 +35,7 @@ pub struct AclPolicy {
     nodes: Mutex<(ClusterImage, [Option<String>; 2])>,
     /// Whether there are ACLs for groups, and some node has a source of groups.
     uses_groups: AtomicBool,
-    logged: Mutex<(Instant, SortedSet<String>)>,
+    logged: Mutex<(Instant, BTreeSet<String>)>,
 }
 
 impl AclPolicy {
@@ -47,7 +48,7 @@ impl AclPolicy {
             applied: Mutex::default(),
             nodes: Mutex::default(),
             uses_groups: AtomicBool::new(false),
-            logged: Mutex::new((Instant::now(), SortedSet::new())),
+            logged: Mutex::new((Instant::now(), BTreeSet::new())),
         }
     }
 
@@ -174,7 +175,7 @@ impl AclPolicy {
         let line = format!("{principal} {host:?} {operation} {kind} {name}");
         let mut logged = self.logged.lock();
         if logged.0.elapsed() >= LOG_PAUSE {
-            *logged = (Instant::now(), SortedSet::new());
+            *logged = (Instant::now(), BTreeSet::new());
         }
         if logged.1.len() < LOGGED_MAX && logged.1.insert(line) {
             let host = host.map(tracing::field::display);

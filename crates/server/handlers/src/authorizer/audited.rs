@@ -1,12 +1,13 @@
 //! An authorizer that records its decisions in the audit trail, and guards the trail's topic.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use audit::{CommitSeries, Event, Kind};
 use audit_trail::Trail;
 use net::{ConnectionContext, Request};
 use tokio::time::Instant;
-use types::{Mutex, SortedSet};
+use types::Mutex;
 
 use super::{AccessPolicy, AclPolicy, Operation, Resource, audit_details, audit_kinds};
 use crate::routes::Side;
@@ -26,7 +27,7 @@ pub struct Audited {
     brokers_listener: Option<String>,
     own_user: Option<String>,
     /// The connections and APIs that have used the topic. Each is noted once, or a follower of the trail would never see it end.
-    clients: Mutex<SortedSet<(u64, i16)>>,
+    clients: Mutex<BTreeSet<(u64, i16)>>,
     pub(super) commits: Mutex<CommitSeries>,
     pub(super) created_at: Instant,
 }

@@ -10,6 +10,8 @@
 //! verified, and not in the transaction), UNSUPPORTED_VERSION, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR,
 //! COORDINATOR_NOT_AVAILABLE. Error of the request since v4: CLUSTER_AUTHORIZATION_FAILED.
 
+use std::collections::BTreeSet;
+
 use broker::AppliedMetadata;
 use broker::coordinators::ShardCall;
 use broker::coordinators::transactions::TransactionCoordinator;
@@ -25,9 +27,7 @@ use protocol::messages::add_partitions_to_txn_response::{
 use transaction_coordinator::{
     AddPartitions, Producer, TransactionReply, TransactionRequest, TransactionShard, VerifyPartitions,
 };
-use types::{
-    ErrorCode, PartitionIndex, ProducerEpoch, ProducerId, SortedSet, TopicPartition, TransactionVersion,
-};
+use types::{ErrorCode, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
@@ -148,7 +148,7 @@ fn allowed(
     let may_write = |topic: &AddPartitionsToTxnTopic| {
         !internal_topics::is_internal(&topic.name) && may(Operation::Write, Resource::Topic(&topic.name))
     };
-    let denied: SortedSet<&str> =
+    let denied: BTreeSet<&str> =
         transaction.topics.iter().filter(|topic| !may_write(topic)).map(|topic| &*topic.name).collect();
     attempted(partitions, |partition| match denied.contains(&*partition.topic) {
         true => Some(ErrorCode::TopicAuthorizationFailed),

@@ -5,6 +5,7 @@
 //! CLUSTER_AUTHORIZATION_FAILED, LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, INVALID_REPLICA_ASSIGNMENT (the directory is cordoned),
 //! REPLICA_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION (the name is too long).
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, Alt
 use protocol::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult, AlterReplicaLogDirsResponse,
 };
-use types::{ErrorCode, SortedMap, TopicName, TopicPartition};
+use types::{ErrorCode, TopicName, TopicPartition};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -29,7 +30,7 @@ pub(crate) async fn handle(
     let may_alter = authorizer.allows(request, Operation::Alter, Resource::Cluster);
     let own = moves.clone();
     let alter_all = move || {
-        let result = |(topic, partitions): (TopicName, SortedMap<i32, &str>)| {
+        let result = |(topic, partitions): (TopicName, BTreeMap<i32, &str>)| {
             let partitions = partitions.into_iter().map(|(partition_index, path)| {
                 let name = TopicPartition::new(topic.clone(), partition_index);
                 let error = match may_alter {
@@ -57,8 +58,8 @@ pub(crate) async fn handle(
 }
 
 /// The directory of each partition, by topic. Of several, the last one counts.
-fn asked(directories: &[AlterReplicaLogDir]) -> SortedMap<TopicName, SortedMap<i32, &str>> {
-    let mut asked: SortedMap<TopicName, SortedMap<i32, &str>> = SortedMap::new();
+fn asked(directories: &[AlterReplicaLogDir]) -> BTreeMap<TopicName, BTreeMap<i32, &str>> {
+    let mut asked: BTreeMap<TopicName, BTreeMap<i32, &str>> = BTreeMap::new();
     for directory in directories {
         for topic in directory.topics.iter().filter(|topic| !topic.partitions.is_empty()) {
             let partitions = topic.partitions.iter().map(|index| (*index, directory.path.as_str()));

@@ -7,6 +7,7 @@
 //! NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED. Of each partition:
 //! UNKNOWN_TOPIC_OR_PARTITION, FENCED_STATE_EPOCH, COORDINATOR_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use broker::share_groups::ShareGroups;
@@ -18,7 +19,7 @@ use protocol::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponse, AlterShareGroupOffsetsResponsePartition as PartitionResult,
     AlterShareGroupOffsetsResponseTopic as TopicResult,
 };
-use types::{ErrorCode, Offset, PartitionIndex, SortedMap, TopicIdPartition, Uuid};
+use types::{ErrorCode, Offset, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::{errors, shard_replies};
@@ -43,7 +44,7 @@ pub(crate) fn handle(
     if body.group_id.is_empty() {
         return refuse(ErrorCode::InvalidGroupId);
     }
-    let (mut start_offsets, mut topics) = (SortedMap::new(), Vec::new());
+    let (mut start_offsets, mut topics) = (BTreeMap::new(), Vec::new());
     for topic in &body.topics {
         let is_allowed = may_read(Resource::Topic(&topic.topic_name));
         let topic_id = image.topics.id_of(&topic.topic_name).filter(|_| is_allowed).unwrap_or(Uuid::ZERO);

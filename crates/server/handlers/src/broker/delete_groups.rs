@@ -6,13 +6,14 @@
 //! Errors of each group: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE,
 //! GROUP_AUTHORIZATION_FAILED.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use broker::share_groups::ShareGroups;
 use net::Request;
 use protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use protocol::messages::delete_groups_response::{DeletableGroupResult, DeleteGroupsResponse};
-use types::{ErrorCode, SortedSet};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::{errors, shard_replies};
@@ -21,7 +22,7 @@ use crate::exchange::{self, Handled};
 /// Asks each group. The offsets of a share group are deleted in the share coordinator.
 pub(crate) fn handle(share_groups: &Arc<ShareGroups>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DeleteGroupsRequest = exchange::decode(request)?;
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let named = body.groups_names.into_iter().filter(|group| seen.insert(group.clone()));
     let may_delete = |group: &String| authorizer.allows(request, Operation::Delete, Resource::Group(group));
     let (allowed, denied): (Vec<_>, Vec<_>) = named.partition(may_delete);

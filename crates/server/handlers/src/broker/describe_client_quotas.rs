@@ -4,6 +4,8 @@
 //! (a filter that makes no sense), UNSUPPORTED_VERSION (a type of entity that is not there),
 //! CLUSTER_AUTHORIZATION_FAILED.
 
+use std::collections::BTreeMap;
+
 use controller_node::{CLIENT_ID, IP, USER};
 use metadata::{ClientQuotaEntity, MetadataImage, QuotaEntityMatch};
 use net::Request;
@@ -11,7 +13,7 @@ use protocol::messages::describe_client_quotas_request::{ComponentData, Describe
 use protocol::messages::describe_client_quotas_response::{
     DescribeClientQuotasResponse, EntityData, EntryData, ValueData,
 };
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -46,9 +48,9 @@ pub(crate) fn handle(image: &MetadataImage, authorizer: &Authorizer, request: &R
 
 type Refusal = (ErrorCode, Option<String>);
 
-fn filter(components: Vec<ComponentData>) -> Result<SortedMap<String, QuotaEntityMatch>, Refusal> {
+fn filter(components: Vec<ComponentData>) -> Result<BTreeMap<String, QuotaEntityMatch>, Refusal> {
     let invalid = |message: String| (ErrorCode::InvalidRequest, Some(message));
-    let mut filter = SortedMap::new();
+    let mut filter = BTreeMap::new();
     for ComponentData { entity_type, match_type, r#match: name, .. } in components {
         if entity_type.is_empty() {
             return Err(invalid("the type of an entity is empty".to_owned()));
@@ -79,7 +81,7 @@ fn filter(components: Vec<ComponentData>) -> Result<SortedMap<String, QuotaEntit
     Ok(filter)
 }
 
-fn entry(entity: &ClientQuotaEntity, quotas: &SortedMap<String, f64>) -> EntryData {
+fn entry(entity: &ClientQuotaEntity, quotas: &BTreeMap<String, f64>) -> EntryData {
     let part = |(entity_type, entity_name): (&String, &Option<String>)| EntityData {
         entity_type: entity_type.clone(),
         entity_name: entity_name.clone(),

@@ -5,6 +5,7 @@
 //! CLUSTER_AUTHORIZATION_FAILED; of a directory: KAFKA_STORAGE_ERROR. A tagged field of Milena's own asks for rates, too
 //! (`protocol::load_tags`).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use broker::load_meter::LoadMeter;
@@ -15,7 +16,7 @@ use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, Desc
 use protocol::messages::describe_log_dirs_response::{
     DescribeLogDirsPartition, DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
-use types::{ErrorCode, SortedSet, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -48,7 +49,7 @@ pub(crate) async fn handle(
     )
 }
 
-fn wanted(topics: Vec<DescribableLogDirTopic>) -> SortedSet<TopicPartition> {
+fn wanted(topics: Vec<DescribableLogDirTopic>) -> BTreeSet<TopicPartition> {
     let of_topic = |topic: DescribableLogDirTopic| {
         let name: types::TopicName = topic.topic.into();
         topic.partitions.into_iter().map(move |index| TopicPartition::new(name.clone(), index))

@@ -4,6 +4,8 @@
 //! `max.request.partition.size.limit`, are returned; if there are more, the answer contains the cursor at which to continue. A
 //! cursor outside the requested topics, or before partition 0, is INVALID_REQUEST for each topic.
 
+use std::collections::BTreeSet;
+
 use metadata::{MetadataImage, TopicImage};
 use net::Request;
 use protocol::messages::describe_topic_partitions_request::DescribeTopicPartitionsRequest;
@@ -11,7 +13,7 @@ use protocol::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponse, DescribeTopicPartitionsResponsePartition,
     DescribeTopicPartitionsResponseTopic,
 };
-use types::{ErrorCode, PartitionIndex, SortedSet};
+use types::{ErrorCode, PartitionIndex};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::common::partition_view::{PartitionView, ids};
@@ -29,7 +31,7 @@ pub(crate) fn handle(
     let is_all = body.topics.is_empty();
     let (first_topic, first_partition) =
         body.cursor.as_ref().map_or(("", 0), |cursor| (cursor.topic_name.as_str(), cursor.partition_index));
-    let names: SortedSet<&str> =
+    let names: BTreeSet<&str> =
         body.topics.iter().map(|topic| topic.name.as_str()).filter(|name| *name >= first_topic).collect();
     let is_cursor_astray = body.cursor.is_some() && !is_all && !names.contains(first_topic);
     if is_cursor_astray || first_partition < 0 {

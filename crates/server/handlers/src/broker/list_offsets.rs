@@ -15,6 +15,7 @@
 //! Other brokers, which need CLUSTER_ACTION for it, may also ask when records were written ([`record_times`]).
 
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsets
 use protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsResponse, ListOffsetsTopicResponse,
 };
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, SortedSet};
+use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
@@ -67,7 +68,7 @@ pub(crate) fn handle(
         let name = topic.name.clone();
         call.response.topics.push(ListOffsetsTopicResponse { name, ..Default::default() });
         // A partition that was requested twice is answered once.
-        let mut answered = SortedSet::new();
+        let mut answered = BTreeSet::new();
         for asked in topic.partitions.iter().filter(|asked| answered.insert(asked.partition_index)) {
             let search = if !is_allowed {
                 Err(ErrorCode::TopicAuthorizationFailed)
@@ -252,8 +253,8 @@ fn offset_query(timestamp: i64, version: i16) -> Result<OffsetQuery, ErrorCode> 
     if version >= since { Ok(query) } else { Err(ErrorCode::UnsupportedVersion) }
 }
 
-fn doubled_partitions(asked: &[ListOffsetsPartition]) -> SortedSet<i32> {
-    let mut seen = SortedSet::new();
+fn doubled_partitions(asked: &[ListOffsetsPartition]) -> BTreeSet<i32> {
+    let mut seen = BTreeSet::new();
     let indices = asked.iter().map(|partition| partition.partition_index);
     indices.filter(|index| !seen.insert(*index)).collect()
 }

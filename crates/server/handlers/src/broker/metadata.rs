@@ -14,6 +14,7 @@
 //! dead broker: librdkafka would end its connection to it, and forget the new leader of the partitions it had there until it
 //! asks again a second later.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use broker::diskless::ClientZone;
@@ -25,7 +26,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
-use types::{ErrorCode, NodeId, SortedMap, SortedSet, Uuid};
+use types::{ErrorCode, NodeId, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::auto_create_topics;
@@ -53,7 +54,7 @@ pub(crate) async fn handle(
         return exchange::answer(&request.header, &refuse_all(&body));
     }
     let requested = RequestedTopics::of(&body, version)?;
-    let mut refused = SortedMap::new();
+    let mut refused = BTreeMap::new();
     if let RequestedTopics::ByName(names) = &requested
         && body.allow_auto_topic_creation
         && creation.is_automatic()
@@ -133,8 +134,8 @@ fn refuse_all(body: &MetadataRequest) -> MetadataResponse {
 /// The requested topics.
 enum RequestedTopics {
     All,
-    ByName(SortedSet<String>),
-    ById(SortedSet<Uuid>),
+    ByName(BTreeSet<String>),
+    ById(BTreeSet<Uuid>),
 }
 
 impl RequestedTopics {
@@ -146,8 +147,8 @@ impl RequestedTopics {
         };
         let invalid =
             |what| Err(CloseReason::refused(format!("Metadata v{version} cannot name a topic by {what}")));
-        let mut names = SortedSet::new();
-        let mut ids = SortedSet::new();
+        let mut names = BTreeSet::new();
+        let mut ids = BTreeSet::new();
         for topic in topics {
             let has_id = !topic.topic_id.is_zero();
             if has_id && version < TOPIC_IDS_SINCE {

@@ -68,6 +68,7 @@ pub(crate) mod why;
 pub(crate) mod write_share_group_state;
 pub(crate) mod write_txn_markers;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use broker::diskless::Diskless;
@@ -78,7 +79,7 @@ use net::server::Connections;
 use net::tls::ServerTls;
 use net::{Answer, Request, Service};
 use protocol::api::{self, Api};
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use self::common::share_members::ShareCall;
 use self::produce::Handling;
@@ -98,7 +99,7 @@ pub struct Handlers {
     /// How clients say who they are.
     pub sasl: SaslListeners,
     /// The listeners that have TLS, by name.
-    pub tls: SortedMap<String, ServerTls>,
+    pub tls: BTreeMap<String, ServerTls>,
     /// The connections of the listeners.
     pub connections: Connections,
     /// The services of the cluster.

@@ -4,6 +4,7 @@
 //! leader verifies transactions and sequences, with the errors of Produce. After a batch that is not appended, the later ones of its
 //! connection and partition are not tried. The answer waits at most 50 ms for the high watermarks; `Awaited` asks again.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use futures_util::future::join_all;
 use net::Request;
 use protocol::private_messages::sequence_request::{SequenceRequest, SequencedBatch};
 use protocol::private_messages::sequence_response::{AwaitedResult, BatchResult, SequenceResponse};
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, Uuid};
 use waits::WaitingClient;
 
 use super::Handlers;
@@ -102,14 +103,13 @@ impl Handlers {
 
     /// Asks the coordinators once for each transaction, about the first batch of each of its partitions.
     async fn verify(&self, batches: &[SequencedBatch], admitted: &mut [Admitted]) {
-        let mut transactions =
-            SortedMap::<_, (_, SortedMap<TopicIdPartition, (ToVerify, Vec<usize>)>)>::new();
+        let mut transactions = BTreeMap::<_, (_, BTreeMap<TopicIdPartition, (ToVerify, Vec<usize>)>)>::new();
         for (index, batch) in batches.iter().enumerate() {
             if let (Some(id), Ok((partition, _))) = (&batch.transactional_id, &admitted[index])
                 && let Ok(Some(of)) = check_records(&batch.batch, i16::MAX)
             {
                 let key = (id, of.producer.id, of.producer.epoch, batch.produce_version);
-                let partitions = &mut transactions.entry(key).or_insert((of.producer, SortedMap::new())).1;
+                let partitions = &mut transactions.entry(key).or_insert((of.producer, BTreeMap::new())).1;
                 let first = ToVerify { partition: partition.clone(), sequence: of.sequence };
                 partitions.entry(partition.id()).or_insert((first, Vec::new())).1.push(index);
             }
@@ -158,7 +158,7 @@ fn append(
     admitted: Vec<Admitted>,
 ) -> (Vec<BatchResult>, Vec<Unacknowledged>) {
     let (mut results, mut waits, mut stopped, mut first_offsets) =
-        (Vec::new(), Vec::new(), SortedSet::new(), SortedMap::new());
+        (Vec::new(), Vec::new(), BTreeSet::new(), BTreeMap::new());
     for (batch, admitted) in batches.into_iter().zip(admitted) {
         let id = TopicIdPartition { topic_id: batch.topic_id, partition: PartitionIndex(batch.partition) };
         let result = match admitted {

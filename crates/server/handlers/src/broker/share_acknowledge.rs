@@ -9,13 +9,15 @@
 //! UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION (also if this broker holds no locks in the partition), NOT_LEADER_OR_FOLLOWER,
 //! COORDINATOR_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED.
 
+use std::collections::BTreeMap;
+
 use broker::AppliedMetadata;
 use broker::diskless::ClientZone;
 use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
 use protocol::messages::share_acknowledge_response::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeResponse, ShareAcknowledgeTopicResponse,
 };
-use types::{ErrorCode, PartitionIndex, SortedMap, TopicIdPartition, Uuid};
+use types::{ErrorCode, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::broker::common::node_endpoints::ShareLeaders;
 use crate::broker::common::share_members::{Acknowledged, Batch, ShareCall, merge_results};
@@ -38,7 +40,7 @@ pub(crate) fn handle(call: ShareCall<'_>) -> Handled {
             return exchange::answer(&request.header, &response);
         }
     };
-    let mut batches = SortedMap::<_, Vec<Batch>>::new();
+    let mut batches = BTreeMap::<_, Vec<Batch>>::new();
     for topic in body.topics {
         for partition in topic.partitions {
             let id = TopicIdPartition {
@@ -77,7 +79,7 @@ fn to_response(
     listener: &str,
     zone: Option<&ClientZone>,
 ) -> ShareAcknowledgeResponse {
-    let mut topics = SortedMap::<Uuid, Vec<_>>::new();
+    let mut topics = BTreeMap::<Uuid, Vec<_>>::new();
     let mut leaders = ShareLeaders::default();
     for (id, result) in results {
         let (error, error_message) = result.err().unwrap_or((ErrorCode::None, None));

@@ -11,6 +11,7 @@
 
 mod answer;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_fetch_response::ShareFetchResponse;
 use share_coordinator::partition::AcquireRequest;
 use share_coordinator::sessions::{OPEN_EPOCH, SessionError, ShareMember};
-use types::{PartitionIndex, SortedMap, TopicIdPartition};
+use types::{PartitionIndex, TopicIdPartition};
 
 use self::answer::Outcomes;
 use crate::broker::common::consumer_quota::ConsumerQuota;
@@ -108,9 +109,9 @@ fn charge(quota: Option<Arc<ConsumerQuota>>) -> ChargeQuota {
 /// Takes the partitions out of the request. Returns all named partitions, and the acknowledgement batches by partition.
 fn take_partitions(
     body: &mut ShareFetchRequest,
-) -> (Vec<TopicIdPartition>, SortedMap<TopicIdPartition, Vec<Batch>>) {
+) -> (Vec<TopicIdPartition>, BTreeMap<TopicIdPartition, Vec<Batch>>) {
     let mut named = Vec::new();
-    let mut batches = SortedMap::<_, Vec<_>>::new();
+    let mut batches = BTreeMap::<_, Vec<_>>::new();
     for topic in std::mem::take(&mut body.topics) {
         for partition in topic.partitions {
             let id = TopicIdPartition {

@@ -5,6 +5,7 @@
 //! GROUP_ID_NOT_FOUND, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED,
 //! TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST (for a repeated group, once the repetitions have used the memory that a request may take).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use broker::coordinators::groups::GroupCoordinator;
@@ -18,7 +19,7 @@ use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequ
 use protocol::messages::streams_group_describe_response::{
     self as wire, DescribedGroup, StreamsGroupDescribeResponse,
 };
-use types::{ColdSort, ErrorCode, SortedSet, TopicName};
+use types::{ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::group_replies::{self, group_reply};
@@ -77,13 +78,13 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
 struct Budget {
     bytes: usize,
     version: i16,
-    described: SortedSet<String>,
+    described: BTreeSet<String>,
 }
 
 impl Budget {
     fn of(request: &Request) -> Self {
         let (bytes, version) = (request.connection.decoded_bytes_max, request.header.api_version);
-        Self { bytes, version, described: SortedSet::new() }
+        Self { bytes, version, described: BTreeSet::new() }
     }
 
     fn spend(&mut self, group_id: String, describe: impl FnOnce(String) -> DescribedGroup) -> DescribedGroup {
@@ -124,9 +125,9 @@ fn described(group_id: String, group: StreamsGroupDescription, with_description:
 
 /// Everything is sorted by name.
 fn to_topology(mut topology: Topology) -> wire::Topology {
-    let names = |names: Vec<TopicName>| SortedSet::from_iter(names).iter().map(ToString::to_string).collect();
+    let names = |names: Vec<TopicName>| BTreeSet::from_iter(names).iter().map(ToString::to_string).collect();
     let infos = |mut topics: Vec<InternalTopic>| {
-        topics.cold_sort_by_key(|it| it.name.clone());
+        topics.sort_by_key(|it| it.name.clone());
         let infos = topics.into_iter().map(|it| wire::TopicInfo {
             name: it.name.to_string(),
             partitions: it.partitions,
@@ -136,7 +137,7 @@ fn to_topology(mut topology: Topology) -> wire::Topology {
         });
         infos.collect()
     };
-    topology.subtopologies.cold_sort_by_key(|it| it.id.clone());
+    topology.subtopologies.sort_by_key(|it| it.id.clone());
     let subtopologies = topology.subtopologies.into_iter().map(|it| wire::Subtopology {
         subtopology_id: it.id.to_string(),
         source_topics: names(it.source_topics),

@@ -7,6 +7,8 @@
 //! NOT_LEADER_OR_FOLLOWER (also where the coordinator of groups is not ready), INVALID_PRODUCER_EPOCH,
 //! TRANSACTION_COORDINATOR_FENCED, NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR.
 
+use std::collections::BTreeMap;
+
 use broker::coordinators::EndOfTransaction;
 use broker::txn_markers::{MarkerError, MarkerWrite, TransactionMarkers};
 use net::{Answer, Request};
@@ -15,7 +17,7 @@ use protocol::messages::write_txn_markers_response::{
     WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult,
     WriteTxnMarkersResponse,
 };
-use types::{ErrorCode, ProducerEpoch, ProducerId, SortedMap, TopicName, TopicPartition};
+use types::{ErrorCode, ProducerEpoch, ProducerId, TopicName, TopicPartition};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::{doubled, errors, shard_replies};
@@ -87,7 +89,7 @@ fn code(outcome: Result<(), MarkerError>) -> ErrorCode {
 /// The error code of each partition, by producer and topic. If a producer has several markers for one partition, the last one
 /// counts.
 #[derive(Default)]
-struct ResponseBuilder(SortedMap<i64, SortedMap<TopicName, SortedMap<i32, ErrorCode>>>);
+struct ResponseBuilder(BTreeMap<i64, BTreeMap<TopicName, BTreeMap<i32, ErrorCode>>>);
 
 impl ResponseBuilder {
     fn add(&mut self, producer_id: i64, partition: TopicPartition, error: ErrorCode) {
@@ -102,7 +104,7 @@ impl ResponseBuilder {
             ..Default::default()
         };
         let topic =
-            |(name, partitions): (TopicName, SortedMap<i32, ErrorCode>)| WritableTxnMarkerTopicResult {
+            |(name, partitions): (TopicName, BTreeMap<i32, ErrorCode>)| WritableTxnMarkerTopicResult {
                 name: name.to_string(),
                 partitions: partitions.into_iter().map(partition).collect(),
                 ..Default::default()

@@ -1,10 +1,12 @@
 //! The common part of AlterConfigs and IncrementalAlterConfigs: the resources of a request, the authorization, and one answer for
 //! each resource in the order of the request.
 
+use std::collections::BTreeMap;
+
 use controller_node::AlterOutcome;
 use metadata::{ConfigResource, ConfigResourceType};
 use net::Request;
-use types::{ErrorCode, NodeId, SortedMap};
+use types::{ErrorCode, NodeId};
 
 use crate::authorizer::{self, Authorizer, Operation, Resource};
 use crate::common::controlled;
@@ -15,14 +17,14 @@ pub(crate) type ResourceError = (ErrorCode, Option<String>);
 /// The resources of a request and the outcome for each.
 pub(crate) struct AlteredResources {
     named: Vec<(i8, String)>,
-    counts: SortedMap<(i8, String), usize>,
+    counts: BTreeMap<(i8, String), usize>,
     outcomes: Vec<ResourceError>,
 }
 
 impl AlteredResources {
     /// The resources as they were named, by type and name.
     pub(crate) fn new(named: Vec<(i8, String)>) -> Self {
-        let mut counts = SortedMap::new();
+        let mut counts = BTreeMap::new();
         named.iter().for_each(|name| *counts.entry(name.clone()).or_default() += 1);
         let outcomes = named.iter().map(|_| (ErrorCode::None, None)).collect();
         Self { named, counts, outcomes }
@@ -173,7 +175,7 @@ impl AlteredResources {
             }),
             Err(refusal) => return self.refuse(places, &refusal),
         };
-        let mut by_name: SortedMap<_, _> = answer.collect();
+        let mut by_name: BTreeMap<_, _> = answer.collect();
         for place in places {
             let silence = || (ErrorCode::UnknownServerError, Some("the controller does not say".to_owned()));
             self.outcomes[*place] = by_name.remove(&self.named[*place]).unwrap_or_else(silence);

@@ -4,12 +4,14 @@
 //! or fails as a whole. Errors: INVALID_REQUEST, CLUSTER_AUTHORIZATION_FAILED. A broker that passes the request on answers after
 //! it has applied them.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use controller_node::{ControllerHandle, IP, QuotaAlteration, QuotaChange};
 use metadata::ClientQuotaEntity;
 use net::Request;
 use protocol::messages::alter_client_quotas_request::{self as asked, AlterClientQuotasRequest};
 use protocol::messages::alter_client_quotas_response::{AlterClientQuotasResponse, EntityData, EntryData};
-use types::{ErrorCode, SortedMap, SortedSet};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, CLUSTER_DENIED, Operation, Resource};
 use crate::common::controlled::{self, Refusal};
@@ -30,7 +32,7 @@ pub(crate) async fn handle(
         );
     }
     let alterations: Vec<_> = body.entries.into_iter().map(alteration).collect();
-    let entities: SortedSet<_> = alterations.iter().map(|it| it.entity.clone()).collect();
+    let entities: BTreeSet<_> = alterations.iter().map(|it| it.entity.clone()).collect();
     let unresolvable = unresolvable(&entities).await;
     let decision = controller.alter_client_quotas(alterations, unresolvable, body.validate_only);
     match decision.await.map_err(controlled::refusal) {
@@ -50,15 +52,15 @@ pub(crate) async fn handle(
 
 /// A type of entity that is given twice counts as it was given last.
 fn alteration(entry: asked::EntryData) -> QuotaAlteration {
-    let entity: SortedMap<_, _> =
+    let entity: BTreeMap<_, _> =
         entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).collect();
     let change = |op: asked::OpData| QuotaChange { key: op.key, value: (!op.remove).then_some(op.value) };
     QuotaAlteration { entity, changes: entry.ops.into_iter().map(change).collect() }
 }
 
 /// The hosts among the entities that cannot be found.
-async fn unresolvable(entities: &SortedSet<ClientQuotaEntity>) -> SortedSet<String> {
-    let mut unknown = SortedSet::new();
+async fn unresolvable(entities: &BTreeSet<ClientQuotaEntity>) -> BTreeSet<String> {
+    let mut unknown = BTreeSet::new();
     for host in entities.iter().filter_map(|entity| entity.get(IP)?.as_deref()) {
         if host.parse::<std::net::IpAddr>().is_err() && tokio::net::lookup_host((host, 0)).await.is_err() {
             unknown.insert(host.to_owned());

@@ -4,13 +4,15 @@
 //! Errors: DUPLICATE_RESOURCE (a credential is changed twice), RESOURCE_NOT_FOUND, UNACCEPTABLE_CREDENTIAL, UNSUPPORTED_SASL_MECHANISM,
 //! CLUSTER_AUTHORIZATION_FAILED; UNSUPPORTED_VERSION below metadata version 3.5-IV2.
 
+use std::collections::BTreeSet;
+
 use controller_node::{ControllerHandle, SaltedPassword, ScramAlteration};
 use net::Request;
 use protocol::messages::alter_user_scram_credentials_request::AlterUserScramCredentialsRequest;
 use protocol::messages::alter_user_scram_credentials_response::{
     AlterUserScramCredentialsResponse, AlterUserScramCredentialsResult,
 };
-use types::{ErrorCode, SortedSet};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation};
 use crate::common::controlled::{self, Refusal};
@@ -62,7 +64,7 @@ fn result(user: String, error: ErrorCode, error_message: Option<String>) -> Alte
 pub(super) fn refuse(request: &Request, (error, message): Refusal) -> Handled {
     let body: AlterUserScramCredentialsRequest = exchange::decode(request)?;
     let removed = body.deletions.into_iter().map(|deletion| deletion.name);
-    let users: SortedSet<_> =
+    let users: BTreeSet<_> =
         removed.chain(body.upsertions.into_iter().map(|upsertion| upsertion.name)).collect();
     let results = users.into_iter().map(|user| result(user, error, Some(message.clone())));
     let response = AlterUserScramCredentialsResponse { results: results.collect(), ..Default::default() };

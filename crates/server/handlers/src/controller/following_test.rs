@@ -1,5 +1,6 @@
 //! A node that follows the metadata log of a controller, through failures of both, of the network and of their disks.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -18,7 +19,7 @@ use quorum::fixture::{NOW_MS, Node, replica};
 use quorum::{Endpoints, FetchLimits, LocalReplica, Observer, QuorumOptions, ReplicaKey, VoterSet};
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
-use types::{Mutex, NodeId, SortedSet, Uuid};
+use types::{Mutex, NodeId, Uuid};
 
 use crate::{Authorizer, ControllerHandlers};
 
@@ -295,7 +296,7 @@ pub(super) fn endpoint(port: u16) -> Endpoint {
 /// Every segment, one after the other.
 fn log_bytes(disk: &Disk) -> Vec<u8> {
     let entries = disk.read_directory(Path::new(DIRECTORY)).expect("there");
-    let segments: SortedSet<String> =
+    let segments: BTreeSet<String> =
         entries.into_iter().map(|entry| entry.name).filter(|name| name.ends_with(".log")).collect();
     segments.iter().flat_map(|name| disk.read(&Path::new(DIRECTORY).join(name)).expect("there")).collect()
 }

@@ -1,6 +1,7 @@
 //! Three controllers in one process, with a simulated network and disks: they elect a leader, copy its log, and continue
 //! without it.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use quorum::{ChangeRefusal, NewVoter, VoterChange};
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
-use types::{ErrorCode, Mutex, NodeId, SortedMap, Uuid};
+use types::{ErrorCode, Mutex, NodeId, Uuid};
 
 use super::following_test::options;
 use crate::{Authorizer, ControllerHandlers};
@@ -26,7 +27,7 @@ const IDS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 /// The controllers that can be reached, by host:port.
 #[derive(Clone, Default)]
-struct Network(Arc<Mutex<SortedMap<String, Reached>>>);
+struct Network(Arc<Mutex<BTreeMap<String, Reached>>>);
 
 struct Reached {
     handlers: ControllerHandlers,
@@ -34,7 +35,7 @@ struct Reached {
 }
 
 impl Network {
-    fn nodes(&self) -> MutexGuard<'_, SortedMap<String, Reached>> {
+    fn nodes(&self) -> MutexGuard<'_, BTreeMap<String, Reached>> {
         self.0.lock()
     }
 
@@ -58,8 +59,8 @@ impl Network {
 
 struct Quorum {
     network: Network,
-    nodes: SortedMap<NodeId, Node>,
-    running: SortedMap<NodeId, ControllerNode>,
+    nodes: BTreeMap<NodeId, Node>,
+    running: BTreeMap<NodeId, ControllerNode>,
 }
 
 impl Quorum {
@@ -77,7 +78,7 @@ impl Quorum {
             (id, node)
         };
         let nodes = IDS.map(node).into();
-        let mut quorum = Self { network, nodes, running: SortedMap::new() };
+        let mut quorum = Self { network, nodes, running: BTreeMap::new() };
         for id in IDS {
             quorum.start_node(id).await;
         }

@@ -1,5 +1,6 @@
 //! What the listeners with SASL accept.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +10,6 @@ use net::gssapi::KerberosListener;
 use oauth::SigningKeys;
 use security::Proof;
 use security::sasl::{Exchange, Mechanism, PlainUsers, ScramCredentials, ScramMechanism, UnsecuredTokens};
-use types::SortedMap;
 
 /// The listeners with SASL; cheap to clone. By default there are none.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +18,7 @@ pub struct SaslListeners(Option<Arc<Listeners>>);
 /// They and what their authentications need.
 #[derive(Debug)]
 pub(crate) struct Listeners {
-    by_name: SortedMap<Box<str>, SaslListener>,
+    by_name: BTreeMap<Box<str>, SaslListener>,
     pub(crate) clock: Clock,
     entropy: Entropy,
 }

@@ -1,5 +1,7 @@
 //! `milena link describe`: the metadata of a link, the reports of its leaders, and what the last sync has found.
 
+use std::collections::BTreeSet;
+
 use linking::settings::is_secret;
 use metadata::{ConfigResource, MetadataImage};
 use protocol::link_codes::LinkState;
@@ -7,7 +9,7 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::{
     DescribedLink, DescribedMirror, LinkFinding, MirrorPartition, ShownSetting,
 };
-use types::{ColdSort, PartitionIndex, SortedSet, TopicPartition};
+use types::{PartitionIndex, TopicPartition};
 
 use crate::Links;
 use crate::findings::{exclusion, late_writes, note, problem};
@@ -50,14 +52,14 @@ pub(crate) fn of_metadata(image: &MetadataImage, record: &LinkRecord) -> Describ
             ..Default::default()
         });
     }
-    link.mirrors.cold_sort_by(|a, b| a.topic.cmp(&b.topic));
+    link.mirrors.sort_by(|a, b| a.topic.cmp(&b.topic));
     link
 }
 
 /// The promoted topics whose links are deleted. Their stop points are all that a reversal needs.
 pub(crate) fn of_deleted_links(image: &MetadataImage) -> DescribedLink {
     let ids = image.links.mirrors().map(|it| it.link_id).filter(|id| image.links.by_id(*id).is_none());
-    let links = SortedSet::from_iter(ids).into_iter().map(|id| LinkRecord { id, ..Default::default() });
+    let links = BTreeSet::from_iter(ids).into_iter().map(|id| LinkRecord { id, ..Default::default() });
     let mirrors = links.flat_map(|it| of_metadata(image, &it).mirrors).collect();
     DescribedLink { state: LinkState::Deleted.code(), mirrors, ..Default::default() }
 }

@@ -1,5 +1,6 @@
 //! `milena link promote` and `failover`. Both only begin the stop, which `settling` completes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -10,7 +11,7 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{DescribedLink, LinkFinding, LinkResponse};
 use tokio::time::{Instant, sleep, timeout};
-use types::{ErrorCode, Offset, SortedMap, SortedSet, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use super::{describe, done, refused};
 use crate::Links;
@@ -28,8 +29,8 @@ const LAST_QUESTION: Duration = Duration::from_millis(500);
 /// ListOffsets for the end of what consumers with `read_committed` see.
 const LAST_STABLE: (i64, i8) = (-1, 1);
 
-type Committed = SortedMap<String, GroupOffsets>;
-type Ends = SortedMap<TopicPartition, Offset>;
+type Committed = BTreeMap<String, GroupOffsets>;
+type Ends = BTreeMap<TopicPartition, Offset>;
 
 impl Links {
     pub(super) async fn fail_over(&self, request: &LinkRequest) -> Result<LinkResponse, Refusal> {
@@ -304,7 +305,7 @@ async fn busy_groups(
     chosen: &[Mirror<'_>],
     before: &Committed,
 ) -> Result<Vec<LinkFinding>, Refusal> {
-    let (mut busy, topics) = (Vec::new(), SortedSet::from_iter(chosen.iter().map(|it| &*it.topic.name)));
+    let (mut busy, topics) = (Vec::new(), BTreeSet::from_iter(chosen.iter().map(|it| &*it.topic.name)));
     for (group, offsets) in &round.readers {
         let read = || offsets.iter().filter(|(name, _)| topics.contains(&*name.topic));
         let has_moved = read().any(|(name, now)| {

@@ -1,5 +1,6 @@
 //! Fetches from one broker of the source, as a consumer with `read_uncommitted`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -16,8 +17,7 @@ use replication::follower::{FetchPlan, FetchPosition, FetchSession};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use types::{
-    ErrorCode, LeaderEpoch, Mutex, NodeId, Offset, PartitionIndex, SortedMap, SortedSet, TopicIdPartition,
-    TopicPartition, Uuid,
+    ErrorCode, LeaderEpoch, Mutex, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition, Uuid,
 };
 
 use super::entry::{Assigned, Entry, Hold, Phase};
@@ -45,14 +45,14 @@ pub(super) struct Fetcher {
     /// Until when the link's fetchers on this broker have used up `bytes.per.second`.
     throttled_until: Arc<Mutex<Instant>>,
     leader: NodeId,
-    entries: SortedMap<TopicIdPartition, Entry>,
+    entries: BTreeMap<TopicIdPartition, Entry>,
     /// Our topic ids, by the source's names and by its ids.
-    by_name: SortedMap<String, Uuid>,
-    by_id: SortedMap<Uuid, Uuid>,
+    by_name: BTreeMap<String, Uuid>,
+    by_id: BTreeMap<Uuid, Uuid>,
     session: FetchSession,
     /// Those that need a question to the source before their next fetch.
-    to_ask: SortedSet<TopicIdPartition>,
-    delayed: SortedMap<TopicIdPartition, Instant>,
+    to_ask: BTreeSet<TopicIdPartition>,
+    delayed: BTreeMap<TopicIdPartition, Instant>,
     confirmed_at: Instant,
 }
 
@@ -69,12 +69,12 @@ impl Fetcher {
             source,
             throttled_until,
             leader,
-            entries: SortedMap::new(),
-            by_name: SortedMap::new(),
-            by_id: SortedMap::new(),
+            entries: BTreeMap::new(),
+            by_name: BTreeMap::new(),
+            by_id: BTreeMap::new(),
             session: FetchSession::default(),
-            to_ask: SortedSet::new(),
-            delayed: SortedMap::new(),
+            to_ask: BTreeSet::new(),
+            delayed: BTreeMap::new(),
             confirmed_at: Instant::now(),
         }
     }
@@ -146,7 +146,7 @@ impl Fetcher {
     /// Begins a new session, so that no request has to name a partition that has left.
     fn place_all(&mut self) {
         self.session.begin_anew();
-        (self.to_ask, self.delayed, self.confirmed_at) = (SortedSet::new(), SortedMap::new(), Instant::now());
+        (self.to_ask, self.delayed, self.confirmed_at) = (BTreeSet::new(), BTreeMap::new(), Instant::now());
         Vec::from_iter(self.entries.keys().copied()).into_iter().for_each(|id| self.place(id, Ok(())));
     }
 
@@ -410,12 +410,12 @@ impl Fetcher {
     }
 }
 
-type Listed = SortedMap<TopicPartition, Result<Offset, Refusal>>;
+type Listed = BTreeMap<TopicPartition, Result<Offset, Refusal>>;
 
 /// What the source has said about the partitions that are not fetched.
 #[derive(Default)]
 struct Answers {
-    epoch_ends: SortedMap<TopicPartition, Result<(LeaderEpoch, Offset), Refusal>>,
+    epoch_ends: BTreeMap<TopicPartition, Result<(LeaderEpoch, Offset), Refusal>>,
     starts: Listed,
     ends: Listed,
 }

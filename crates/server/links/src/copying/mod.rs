@@ -4,6 +4,7 @@
 mod entry;
 mod fetcher;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic, Li
 use protocol::private_messages::link_record::LinkRecord;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
-use types::{ErrorCode, Mutex, NodeId, SortedMap, TopicIdPartition};
+use types::{ErrorCode, Mutex, NodeId, TopicIdPartition};
 
 use crate::Links;
 use crate::link::{Copy, Link};
@@ -40,13 +41,13 @@ struct Driver {
     /// `None` if the source has to be asked again.
     topics_at: Option<Instant>,
     /// A fetcher ends when its sender is dropped.
-    fetchers: SortedMap<NodeId, watch::Sender<Vec<Assigned>>>,
+    fetchers: BTreeMap<NodeId, watch::Sender<Vec<Assigned>>>,
     tasks: TaskSet<()>,
 }
 
 /// Copies until the link is deleted.
 pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
-    let (topics, fetchers, tasks) = (SourceTopics::new(), SortedMap::new(), TaskSet::new());
+    let (topics, fetchers, tasks) = (SourceTopics::new(), BTreeMap::new(), TaskSet::new());
     let mut driver = Driver {
         links: links.clone(),
         link: link.clone(),
@@ -131,7 +132,7 @@ impl Driver {
             self.topics = source.topics(Some(names)).await?;
             self.topics_at = Some(Instant::now());
         }
-        let mut wanted: SortedMap<NodeId, Vec<Assigned>> = SortedMap::new();
+        let mut wanted: BTreeMap<NodeId, Vec<Assigned>> = BTreeMap::new();
         for copy in led {
             match self.place(image, copy) {
                 Ok((leader, assigned)) => wanted.entry(leader).or_default().push(assigned),

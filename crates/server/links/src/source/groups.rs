@@ -1,5 +1,7 @@
 //! The groups of a cluster and their offsets, by requests that Kafka has had since 2.1. The functions also serve for this cluster.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use net::client::ApiConnection;
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use protocol::messages::describe_share_group_offsets_request::{
@@ -8,7 +10,7 @@ use protocol::messages::describe_share_group_offsets_request::{
 use protocol::messages::list_groups_request::ListGroupsRequest;
 use protocol::messages::list_groups_response::ListedGroup;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
-use types::{ErrorCode, NodeId, Offset, SortedMap, SortedSet, TopicPartition};
+use types::{ErrorCode, NodeId, Offset, TopicPartition};
 
 use super::Source;
 use crate::refusal::Refusal;
@@ -17,14 +19,14 @@ use crate::refusal::Refusal;
 const ONE_GROUP_VERSION: i16 = 7;
 
 /// Offsets with their metadata.
-pub(crate) type GroupOffsets = SortedMap<TopicPartition, (Offset, String)>;
+pub(crate) type GroupOffsets = BTreeMap<TopicPartition, (Offset, String)>;
 
 /// The offsets of a group at its coordinator.
 #[derive(Debug, Default)]
 pub(crate) struct Fetched {
     pub(crate) offsets: GroupOffsets,
     /// The partitions whose offsets were committed with a leader epoch.
-    pub(crate) with_epoch: SortedSet<TopicPartition>,
+    pub(crate) with_epoch: BTreeSet<TopicPartition>,
 }
 
 /// A group of the source, or of this cluster before it is cut back.
@@ -122,7 +124,7 @@ pub(super) async fn committed_offsets(coordinator: &ApiConnection, group: &str) 
     let response =
         coordinator.call_at(&request, coordinator.version::<OffsetFetchRequest>(ONE_GROUP_VERSION)?).await?;
     Refusal::check(response.error_code)?;
-    let (mut offsets, mut with_epoch) = (GroupOffsets::new(), SortedSet::new());
+    let (mut offsets, mut with_epoch) = (GroupOffsets::new(), BTreeSet::new());
     for topic in response.topics {
         for it in topic.partitions {
             Refusal::check(it.error_code)?;

@@ -4,6 +4,7 @@ mod coordinators;
 mod groups;
 mod topics;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::DescribedLink;
-use types::{ErrorCode, Mutex, NodeId, SortedMap};
+use types::{ErrorCode, Mutex, NodeId};
 
 use crate::refusal::Refusal;
 use crate::{Links, Surroundings};
@@ -39,9 +40,9 @@ pub(crate) struct Source {
     /// `None` until the first connection of a link that is being created.
     cluster_id: Mutex<Option<String>>,
     /// host:port, by the last metadata.
-    brokers: Mutex<SortedMap<NodeId, String>>,
+    brokers: Mutex<BTreeMap<NodeId, String>>,
     /// For all requests but fetches, by address.
-    shared: Mutex<SortedMap<String, Arc<ApiConnection>>>,
+    shared: Mutex<BTreeMap<String, Arc<ApiConnection>>>,
 }
 
 impl Source {

@@ -1,5 +1,7 @@
 //! The topics of a source: their leaders, offsets, settings and ACLs.
 
+use std::collections::BTreeMap;
+
 use futures_util::future::join_all;
 use linking::topic_settings::{self, Copied, SourceSetting};
 use metadata::ConfigResourceType;
@@ -10,7 +12,7 @@ use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsets
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponseTopic;
 use security::acl::{Acl, AclOperation, PatternType, PermissionType, ResourceType};
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, TopicPartition, Uuid};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use super::Source;
 use crate::refusal::Refusal;
@@ -50,7 +52,7 @@ impl SourceTopic {
 }
 
 /// Topics by name, or why the source does not describe them.
-pub(crate) type SourceTopics = SortedMap<String, Result<SourceTopic, Refusal>>;
+pub(crate) type SourceTopics = BTreeMap<String, Result<SourceTopic, Refusal>>;
 
 impl Source {
     /// These topics; with `None`, all that the link's user may describe, except the internal ones.
@@ -96,8 +98,8 @@ impl Source {
         &self,
         topics: &[(&str, &SourceTopic)],
         query: (i64, i8),
-    ) -> SortedMap<TopicPartition, Offset> {
-        let mut led: SortedMap<NodeId, Vec<_>> = SortedMap::new();
+    ) -> BTreeMap<TopicPartition, Offset> {
+        let mut led: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
         for (name, topic) in topics {
             for (index, (leader, epoch)) in (0..).zip(&topic.partitions) {
                 if let Some(leader) = leader {
@@ -120,8 +122,8 @@ impl Source {
     pub(crate) async fn settings_of(
         &self,
         topics: &[&str],
-    ) -> Result<SortedMap<String, Result<Copied, Refusal>>, Refusal> {
-        let mut found = SortedMap::new();
+    ) -> Result<BTreeMap<String, Result<Copied, Refusal>>, Refusal> {
+        let mut found = BTreeMap::new();
         for names in topics.chunks(TOPICS_PER_DESCRIPTION) {
             let resources = names.iter().map(|name| DescribeConfigsResource {
                 resource_type: ConfigResourceType::Topic.id(),
@@ -184,7 +186,7 @@ pub(crate) async fn list_offsets(
     leader: &ApiConnection,
     asked: &[(TopicPartition, LeaderEpoch)],
     (timestamp, isolation_level): (i64, i8),
-) -> Result<SortedMap<TopicPartition, Result<Offset, Refusal>>, Refusal> {
+) -> Result<BTreeMap<TopicPartition, Result<Offset, Refusal>>, Refusal> {
     let topics = asked.chunk_by(|a, b| a.0.topic == b.0.topic).map(|of_topic| {
         let partitions = of_topic.iter().map(|(name, epoch)| ListOffsetsPartition {
             partition_index: name.partition.0,
@@ -205,7 +207,7 @@ pub(crate) async fn list_offsets(
         timeout_ms: 10_000,
         ..Default::default()
     };
-    let mut found = SortedMap::new();
+    let mut found = BTreeMap::new();
     for topic in leader.call(&request).await?.topics {
         for it in topic.partitions {
             let code = if it.error_code == 0 && it.offset < 0 {

@@ -1,12 +1,14 @@
 //! Offsets that the source no longer has. A group that is deleted there starts again by `auto.offset.reset`, so it must not find the
 //! link's copies after the move.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use protocol::messages::list_groups_response::ListedGroup;
 use protocol::messages::offset_delete_request::{
     OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
 use tokio::time::Instant;
-use types::{ErrorCode, NodeId, SortedMap, SortedSet, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::{MISSING_MIN, Purpose, Round};
 use crate::findings::{exclusion, note, problem, some_of};
@@ -18,8 +20,8 @@ impl Round<'_> {
     /// such a topic would no longer be among the `chosen`.
     pub(super) async fn delete_stale_copies(&mut self, chosen: &[String]) {
         let (before, mut due) = (std::mem::take(&mut self.memory.stale_since), Vec::new());
-        let read = SortedMap::from_iter(self.readers.iter().map(|(group, offsets)| (&group.name, offsets)));
-        let chosen = SortedSet::from_iter(chosen.iter().map(String::as_str));
+        let read = BTreeMap::from_iter(self.readers.iter().map(|(group, offsets)| (&group.name, offsets)));
+        let chosen = BTreeSet::from_iter(chosen.iter().map(String::as_str));
         for (group, tracked) in &self.memory.offsets {
             let is_stale = |name: &&TopicPartition| {
                 chosen.contains(&*name.topic) && read.get(group).is_none_or(|it| !it.contains_key(*name))
@@ -34,7 +36,7 @@ impl Round<'_> {
                 due.push((group.clone(), stale));
             }
         }
-        let mut failures = SortedMap::<(String, bool), Vec<String>>::new();
+        let mut failures = BTreeMap::<(String, bool), Vec<String>>::new();
         for (group, stale) in due {
             if let Err(Refusal { code, reason }) = self.delete_copies(&group, stale).await {
                 failures
@@ -131,7 +133,7 @@ impl Round<'_> {
 
     async fn groups_only_here(&self, chosen: &[String]) -> Result<Vec<String>, Refusal> {
         let (image, mut found) = (self.links.image(), Vec::new());
-        let read = SortedSet::from_iter(self.readers.iter().map(|(group, _)| &group.name));
+        let read = BTreeSet::from_iter(self.readers.iter().map(|(group, _)| &group.name));
         for node in Vec::from_iter(image.cluster.unfenced_brokers().map(|it| it.id)) {
             let coordinator = self.links.peers.connection_to(&image, node).await?;
             for group in listed_groups(&coordinator).await?.into_iter().map(|it| SourceGroup::new(it, node)) {

@@ -2,6 +2,8 @@
 //!
 //! A group gets only the keys that it does not have in this cluster: it may be in use here.
 
+use std::collections::BTreeSet;
+
 use config::ConfigSource;
 use metadata::{ConfigResource, ConfigResourceType};
 use protocol::messages::describe_configs_request::{DescribeConfigsRequest, DescribeConfigsResource};
@@ -9,7 +11,7 @@ use protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
 };
 use protocol::messages::list_config_resources_request::ListConfigResourcesRequest;
-use types::{ErrorCode, SortedSet};
+use types::ErrorCode;
 
 use super::Round;
 use crate::findings::{note, some_of};
@@ -43,7 +45,7 @@ impl Round<'_> {
         let configured = broker.call(&request).await?;
         let mut outcome = Refusal::check(configured.error_code);
         let mut names =
-            SortedSet::from_iter(configured.config_resources.into_iter().map(|it| it.resource_name));
+            BTreeSet::from_iter(configured.config_resources.into_iter().map(|it| it.resource_name));
         let (image, mut left_out, mut only_here) = (self.links.image(), Vec::new(), Vec::new());
         let resource =
             |name: &str| ConfigResource { resource_type: ConfigResourceType::Group, name: name.to_owned() };

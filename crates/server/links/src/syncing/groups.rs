@@ -1,5 +1,6 @@
 //! Copies the offsets of groups, within the committed records of each mirror. `own_groups` says which are left alone.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::future::join_all;
@@ -8,7 +9,7 @@ use net::client::ApiConnection;
 use protocol::link_codes::LinkState;
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::private_messages::link_response::LinkedGroup;
-use types::{ErrorCode, NodeId, Offset, SortedMap, SortedSet};
+use types::{ErrorCode, NodeId, Offset};
 
 use super::commit::commit;
 use super::{Purpose, Round};
@@ -46,14 +47,14 @@ impl Round<'_> {
                 format!("no group of the source matches {pattern}, or the link's user may not DESCRIBE it");
             self.found.findings.push(note("", text, ""));
         }
-        let chosen: SortedSet<&str> = chosen.iter().map(String::as_str).collect();
+        let chosen: BTreeSet<&str> = chosen.iter().map(String::as_str).collect();
         let is_checked = self.purpose == Purpose::Check;
         let reports = if is_checked || groups.is_empty() {
             Reports::default()
         } else {
             self.links.reports(self.record.id, false).await
         };
-        let mut failures: SortedMap<(String, &str), Vec<&str>> = SortedMap::new();
+        let mut failures: BTreeMap<(String, &str), Vec<&str>> = BTreeMap::new();
         let told = |who: &str, refusal: Refusal, right| {
             let is_denied = [ErrorCode::GroupAuthorizationFailed, ErrorCode::TopicAuthorizationFailed]
                 .contains(&refusal.code);
@@ -104,7 +105,7 @@ impl Round<'_> {
                     .push(&group.name);
             }
         }
-        let failed: SortedSet<&str> = failures.values().flatten().copied().collect();
+        let failed: BTreeSet<&str> = failures.values().flatten().copied().collect();
         self.found.groups.iter_mut().for_each(|it| it.is_synced = !failed.contains(&*it.name));
         for ((reason, remedy), groups) in failures {
             self.found.findings.push(problem(
@@ -137,7 +138,7 @@ impl Round<'_> {
 
     /// Returns the groups whose offsets are not committed.
     async fn commit_all<'g>(&mut self, targets: Vec<Target<'g>>) -> Vec<(&'g SourceGroup, Refusal)> {
-        let (mut failures, mut commits, mut lists) = (Vec::new(), Vec::new(), SortedMap::new());
+        let (mut failures, mut commits, mut lists) = (Vec::new(), Vec::new(), BTreeMap::new());
         let own = join_all(targets.iter().map(|it| self.own_group(it.group))).await;
         for (target, own) in targets.iter().zip(own) {
             let group = target.group;

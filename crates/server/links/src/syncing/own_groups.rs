@@ -1,10 +1,10 @@
 //! The groups that commit in this cluster, by the rules of `linking::group_offsets`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use linking::group_offsets::{Observation, Owner, Tracked};
 use protocol::private_messages::link_record::LinkRecord;
-use types::{SortedMap, SortedSet};
 
 use super::groups::Target;
 use super::{Purpose, Round};
@@ -19,7 +19,7 @@ const RENEWALS: u32 = 100;
 const RETENTION_MINUTES: u64 = 10_080;
 
 /// By group and topic, without [`Owner::Source`].
-pub(super) type Owners = SortedMap<String, SortedMap<String, Owner>>;
+pub(super) type Owners = BTreeMap<String, BTreeMap<String, Owner>>;
 
 /// What the last round has stored, on any broker.
 pub(super) fn stored(record: &LinkRecord) -> Owners {
@@ -43,7 +43,7 @@ impl Round<'_> {
         let stored = self.owners.remove(&group.name).unwrap_or_default();
         let tracked = self.memory.offsets.entry(group.name.clone()).or_default();
         tracked.retain(|name, _| target.source.contains_key(name) || present.contains_key(name));
-        let (mut owners, mut copied) = (SortedMap::new(), GroupOffsets::new());
+        let (mut owners, mut copied) = (BTreeMap::new(), GroupOffsets::new());
         for (name, (source, _)) in &target.source {
             let mut owner = stored.get(&*name.topic).copied().unwrap_or(Owner::Source);
             if let Some(wanted) = target.wanted.get(name) {
@@ -99,7 +99,7 @@ impl Round<'_> {
     /// `listed` are all chosen groups of the source. The copies of other groups are remembered until they expire: if such a group
     /// starts again, they must not count as commits in this cluster.
     pub(super) fn forget_groups_but(&mut self, listed: &[SourceGroup]) {
-        let names = SortedSet::from_iter(listed.iter().map(|it| it.name.as_str()));
+        let names = BTreeSet::from_iter(listed.iter().map(|it| it.name.as_str()));
         self.owners.retain(|name, _| names.contains(name.as_str()));
         let retention = self.offsets_retention();
         let Memory { offsets, renewed_at, .. } = &mut *self.memory;
@@ -113,7 +113,7 @@ impl Round<'_> {
             topics.retain(|topic, _| chosen.contains(topic));
             !topics.is_empty() && self.source.settings.groups.has(group)
         });
-        let (mut moved, mut conflicts) = (Vec::new(), SortedMap::<&str, Vec<&str>>::new());
+        let (mut moved, mut conflicts) = (Vec::new(), BTreeMap::<&str, Vec<&str>>::new());
         for (group, topics) in &self.owners {
             moved.extend(topics.values().all(|it| *it == Owner::Destination).then_some(group));
             for (topic, _) in topics.iter().filter(|(_, owner)| **owner == Owner::Both) {

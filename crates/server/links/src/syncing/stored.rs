@@ -7,7 +7,7 @@ use protocol::link_codes::LinkStep;
 use protocol::private_messages::link_change::LinkChange;
 use protocol::private_messages::link_record::{LinkRecord, OwnGroup, StoredFinding};
 use protocol::private_messages::link_response::LinkFinding;
-use types::{ColdSort, ErrorCode};
+use types::ErrorCode;
 
 use super::{Purpose, Round};
 use crate::findings::problem;
@@ -51,7 +51,7 @@ impl Round<'_> {
             })
         });
         let mut groups = Vec::from_iter(groups);
-        groups.cold_sort_by(|a, b| b.is_conflict.cmp(&a.is_conflict));
+        groups.sort_by(|a, b| b.is_conflict.cmp(&a.is_conflict));
         groups.truncate(OWN_GROUPS_MAX);
         groups
     }
@@ -60,7 +60,7 @@ impl Round<'_> {
 /// Problems first.
 fn findings(found: &[LinkFinding]) -> Vec<StoredFinding> {
     let mut found = found.to_vec();
-    found.cold_sort_by(|a, b| b.is_problem.cmp(&a.is_problem));
+    found.sort_by(|a, b| b.is_problem.cmp(&a.is_problem));
     if let Some(next) = found.get(FINDINGS_MAX) {
         let text = format!("{} further findings were not stored", found.len() - FINDINGS_MAX);
         let rest = LinkFinding { is_problem: next.is_problem, ..problem("", text, "") };

@@ -1,12 +1,14 @@
 //! Creates the mirrors of new topics, gives mirrors their partitions and settings, and fails those whose topics are gone.
 
+use std::collections::BTreeMap;
+
 use config::INTERNAL_TOPICS;
 use linking::Fault;
 use metadata::MetadataImage;
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedSetting, ChangedTopic, LinkChange};
 use tokio::time::Instant;
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use super::{MISSING_MIN, Purpose, Round};
 use crate::findings::{exclusion, note, problem, some_of};
@@ -120,7 +122,7 @@ impl Round<'_> {
         self.read_settings(chosen).await;
         let image = self.links.image();
         self.memory.applied.retain(|id, _| image.links.is_read_only(*id));
-        let (mut left_out, mut has_changed) = (SortedMap::<&str, Vec<&str>>::new(), false);
+        let (mut left_out, mut has_changed) = (BTreeMap::<&str, Vec<&str>>::new(), false);
         for name in chosen {
             let (Some(copied), Some(Ok(topic))) = (self.memory.settings.get(name), self.topics.get(name))
             else {
@@ -183,7 +185,7 @@ impl Round<'_> {
         if self.purpose != Purpose::Regular
             || self.memory.settings_at.is_none_or(|at| at.elapsed() >= age_max)
         {
-            (self.memory.settings, self.memory.settings_at) = (SortedMap::new(), Some(Instant::now()));
+            (self.memory.settings, self.memory.settings_at) = (BTreeMap::new(), Some(Instant::now()));
         }
         let image = self.links.image();
         self.memory.settings.retain(|name, _| image.topics.by_name(name).is_some());

@@ -1,6 +1,7 @@
 //! Opens the directories of a node after the metadata is known, and distinguishes a new disk from one that is not
 //! mounted.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use broker::absent_logs::AbsentLogs;
@@ -10,7 +11,7 @@ use quorum::METADATA_LOG_DIRECTORY;
 use quorum::format::{Bootstrap, FormatError, FormatOptions, NewQuorum, format_fresh};
 use storage::LogSettings;
 use storage::log_dirs::{DataDirectory, DataDirectoryError, LogDirs, OfflineDirectory};
-use types::{SortedSet, TopicPartition, Uuid};
+use types::{TopicPartition, Uuid};
 
 use super::Directories;
 use crate::{Environment, NodeError};
@@ -98,7 +99,7 @@ impl Directories {
         let online: Vec<Uuid> = self.locked.iter().filter_map(DataDirectory::id).collect();
         let is_locked = |path: &PathBuf| self.locked.iter().any(|directory| directory.path() == path);
         let in_use = self.found.iter().filter(|directory| is_locked(&directory.path));
-        let found: SortedSet<&TopicPartition> = in_use.flat_map(|directory| &directory.partitions).collect();
+        let found: BTreeSet<&TopicPartition> = in_use.flat_map(|directory| &directory.partitions).collect();
         AbsentLogs::sort(image, config.node_id, &online, is_any_offline, |partition| {
             found.contains(partition)
         })

@@ -4,6 +4,7 @@
 //! (AssignReplicasToDirs, KIP-858): the next start finds no log there, and makes an empty one. Nothing else is written, so
 //! that Apache Kafka reads the same. Where the controllers are on other nodes, they have to run meanwhile.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use metadata::DirectoryId;
 use storage::checkpoint::{CleanShutdownFile, MetaProperties};
 use storage::log_dirs::{DataDirectory, DataDirectoryError};
 use tokio::time::timeout;
-use types::{BrokerEpoch, SortedSet, TopicIdPartition, TopicPartition, Uuid};
+use types::{BrokerEpoch, TopicIdPartition, TopicPartition, Uuid};
 
 use super::{Directories, prepare};
 use crate::broker_options::controller_calls;
@@ -146,7 +147,7 @@ fn chosen(
     // An interrupted call has told the controller so much.
     let is_given_up = |log: &AbsentLog| log.directory == Some(DirectoryId::LOST);
     let left = absent.iter().filter(|log| !is_given_up(log));
-    let missing: SortedSet<Uuid> = left.filter_map(|log| log.directory).collect();
+    let missing: BTreeSet<Uuid> = left.filter_map(|log| log.directory).collect();
     let is_unusable = |path: &&PathBuf| !prepared.locked.iter().any(|locked| locked.path() == path.as_path());
     let unusable = config.log_dirs.iter().filter(is_unusable).count();
     let written = MetaProperties::read(&environment.disk, path).ok().flatten();

@@ -1,6 +1,7 @@
 //! What the data directory of a stopped node tells about it: enough to start the same node of the same cluster if nobody has its
 //! settings any more, and the address at which others look for its controller.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -9,7 +10,7 @@ use io::Disk;
 use metadata::{Endpoint, SecurityProtocol};
 use quorum::KnownNodes;
 use storage::checkpoint::MetaProperties;
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 /// The settings of the node to which this directory with a metadata log belongs; `None` if it belongs to none. The only node of a
 /// cluster has its `node.id`, and otherwise the embedded defaults.
@@ -32,14 +33,14 @@ fn of_member(known: &KnownNodes, id: NodeId) -> Option<Properties> {
         return None;
     }
     let controllers = known.voter_ids.iter().map(|voter| Some((*voter, known.controller(*voter)?)));
-    let controllers: SortedMap<NodeId, (String, Endpoint)> = controllers.collect::<Option<_>>()?;
+    let controllers: BTreeMap<NodeId, (String, Endpoint)> = controllers.collect::<Option<_>>()?;
     let (name, _) = controllers.values().next()?;
     let address = |endpoint: &Endpoint| HostPort { host: endpoint.host.clone(), port: endpoint.port };
     let quorum = controllers.iter().map(|(voter, (_, endpoint))| match is_static {
         true => format!("{voter}@{}", address(endpoint)),
         false => address(endpoint).to_string(),
     });
-    let mut listeners = broker.map_or_else(SortedMap::new, |broker| broker.listeners.clone());
+    let mut listeners = broker.map_or_else(BTreeMap::new, |broker| broker.listeners.clone());
     if is_broker && listeners.is_empty() {
         listeners.insert("PLAINTEXT".to_owned(), default_endpoint());
     }
@@ -48,7 +49,7 @@ fn of_member(known: &KnownNodes, id: NodeId) -> Option<Properties> {
     let bound = listeners.iter().map(|(name, it)| format!("{name}://{}:{}", interface(&it.host), it.port));
     let told = listeners.iter().map(|(name, endpoint)| format!("{name}://{}", address(endpoint)));
     let protocols = listeners.iter().chain(controllers.values().map(|(name, endpoint)| (name, endpoint)));
-    let protocols: SortedMap<&String, &str> =
+    let protocols: BTreeMap<&String, &str> =
         protocols.map(|(name, endpoint)| (name, endpoint.security_protocol.name())).collect();
     let roles = [("broker", is_broker), ("controller", is_voter)].into_iter().filter(|(_, is_one)| *is_one);
     let quorum_key =

@@ -1,13 +1,14 @@
 //! Consistency checks of data directories before a start changes anything in them. A state that cannot be explained is
 //! refused by name: a wrong guess would separate logs from their partitions.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use config::NodeConfig;
 use io::Disk;
 use quorum::{METADATA_LOG_DIRECTORY, QuorumStateFile};
 use storage::log_dirs::{MetadataLogFound, SurveyedDirectory};
-use types::{SortedMap, SortedSet, TopicPartition, Uuid};
+use types::{TopicPartition, Uuid};
 
 /// Why a start refuses data directories.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -175,7 +176,7 @@ pub(super) fn check(
 }
 
 fn check_names(found: &[SurveyedDirectory]) -> Result<(), SurveyError> {
-    let mut names: SortedMap<&Path, &Path> = SortedMap::new();
+    let mut names: BTreeMap<&Path, &Path> = BTreeMap::new();
     for directory in found {
         if let Some(first) = names.insert(&directory.resolved, &directory.path) {
             let (first, second) = (first.to_owned(), directory.path.clone());
@@ -233,7 +234,7 @@ fn check_metadata_log(
 /// Checks that no partition has two logs. Logs of different topics with the same name are not copies: the metadata
 /// determines the valid one.
 fn check_copies(disk: &Disk, found: &[SurveyedDirectory]) -> Result<(), SurveyError> {
-    let mut places: SortedMap<&TopicPartition, Vec<&SurveyedDirectory>> = SortedMap::new();
+    let mut places: BTreeMap<&TopicPartition, Vec<&SurveyedDirectory>> = BTreeMap::new();
     for directory in found {
         for partition in &directory.partitions {
             places.entry(partition).or_default().push(directory);
@@ -241,7 +242,7 @@ fn check_copies(disk: &Disk, found: &[SurveyedDirectory]) -> Result<(), SurveyEr
     }
     let are_copies = |(partition, directories): &(&TopicPartition, Vec<&SurveyedDirectory>)| {
         let ids = directories.iter().map(|directory| directory.topic_id(disk, partition));
-        let known: SortedSet<Uuid> = ids.flatten().collect();
+        let known: BTreeSet<Uuid> = ids.flatten().collect();
         known.len() < directories.len()
     };
     let doubled = places.into_iter().filter(|(_, directories)| directories.len() > 1);

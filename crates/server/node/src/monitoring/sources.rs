@@ -1,5 +1,6 @@
 //! Where the numbers of `/metrics` come from: each part of the node writes its own onto the page.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -17,7 +18,6 @@ use net::tls::ServerTls;
 use quorum::QuorumActivity;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
-use types::SortedMap;
 
 use super::process::{self, ServingThreads};
 use super::{cluster, health};
@@ -45,7 +45,7 @@ pub(crate) struct Sources {
     /// The audit trail.
     pub(crate) trail: OnceLock<Trail>,
     /// The listeners that have TLS, by name.
-    pub(crate) tls: OnceLock<SortedMap<String, ServerTls>>,
+    pub(crate) tls: OnceLock<BTreeMap<String, ServerTls>>,
     /// The services that the broker knows.
     pub(crate) services: OnceLock<Arc<ServiceDirectory>>,
     /// The broker's links to other clusters.

@@ -16,6 +16,7 @@ mod sasl;
 mod scram_users;
 mod tls;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use audit_trail::Trail;
@@ -27,7 +28,7 @@ use net::server::{Connections, Server};
 use net::tls::ServerTls;
 use security::acl::{IfNoAcl, parse_super_users};
 use tokio::sync::watch;
-use types::{Offset, SortedMap};
+use types::Offset;
 
 use self::scram_users::ScramUsers;
 use crate::Environment;
@@ -47,7 +48,7 @@ pub struct SecurityError {
 #[derive(Clone, Debug)]
 pub(crate) struct Security {
     /// Of the listeners that have TLS, by name.
-    pub(crate) tls: SortedMap<String, ServerTls>,
+    pub(crate) tls: BTreeMap<String, ServerTls>,
     /// What the listeners with SASL accept.
     pub(crate) sasl: SaslListeners,
     /// How other brokers are reached.
@@ -76,7 +77,7 @@ impl Security {
     pub(crate) fn new(config: &NodeConfig, environment: &Environment) -> Result<Self, SecurityError> {
         let config = &with_every_listener(config);
         let scram_users = Arc::new(ScramUsers::new(config.properties.token_secret()));
-        let mut tls = SortedMap::new();
+        let mut tls = BTreeMap::new();
         for listener in config.listeners.iter().filter(|listener| config.protocol(&listener.name).uses_tls())
         {
             tls.insert(listener.name.clone(), tls::of_listener(config, &listener.name, environment)?);

@@ -1,12 +1,12 @@
 //! The users of SCRAM and the delegation tokens, as the metadata has them.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use arc_swap::ArcSwap;
 use metadata::{DelegationTokensImage, MetadataImage, ScramImage};
 use security::sasl::{Authenticated, ScramCredential, ScramCredentials, ScramMechanism};
 use security::{Groups, TokenSecret};
-use types::SortedSet;
 
 /// The credentials of the newest applied metadata.
 #[derive(Default)]
@@ -20,7 +20,7 @@ pub(super) struct ScramUsers {
 struct Known {
     image: ScramImage,
     /// The number of the mechanism, and how often passwords are hashed.
-    iterations: SortedSet<(i8, u32)>,
+    iterations: BTreeSet<(i8, u32)>,
     decoy_secret: Vec<u8>,
 }
 
@@ -89,7 +89,7 @@ impl ScramCredentials for ScramUsers {
         self.known.load().decoy_secret.clone()
     }
 
-    fn iterations(&self, mechanism: ScramMechanism) -> SortedSet<u32> {
+    fn iterations(&self, mechanism: ScramMechanism) -> BTreeSet<u32> {
         let known = self.known.load();
         let of_mechanism = known.iterations.range((mechanism.id(), 0)..=(mechanism.id(), u32::MAX));
         of_mechanism.map(|(_, iterations)| *iterations).collect()
@@ -125,7 +125,7 @@ mod tests {
         }
         users.apply(&image);
         assert_eq!(users.iterations(ScramMechanism::Sha256), [4096, 8192].into());
-        assert_eq!(users.iterations(ScramMechanism::Sha512), SortedSet::new());
+        assert_eq!(users.iterations(ScramMechanism::Sha512), BTreeSet::new());
         assert_eq!(users.decoy_secret(), b"anneve", "no user knows the key of another one");
     }
 }

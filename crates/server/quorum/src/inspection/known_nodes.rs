@@ -8,7 +8,7 @@ use metadata::{ClusterImage, Endpoint, MetadataImage, decode_record};
 use raft::snapshot::{SnapshotFileName, SnapshotFileState};
 use raft::{ControlRecord, VoterSet};
 use record::AnyBatch;
-use types::{ColdSort, NodeId, Offset};
+use types::{NodeId, Offset};
 
 use super::log_scan::{self, Found};
 use crate::METADATA_LOG_DIRECTORY;
@@ -106,7 +106,7 @@ impl KnownNodes {
         let names = entries.iter().filter_map(|entry| SnapshotFileName::parse(&entry.name));
         let complete = names.filter(|name| name.state == SnapshotFileState::Complete);
         let mut ids: Vec<_> = complete.map(|name| name.id).collect();
-        ids.cold_sort();
+        ids.sort();
         let mut newest_first = ids.into_iter().rev();
         let intact = newest_first.find_map(|id| Some((id, Snapshot::read(disk, directory, id).ok()?)));
         let Some((id, snapshot)) = intact else { return Ok(Offset(0)) };

@@ -1,16 +1,18 @@
 //! All topics and partitions that ever occurred in the metadata, collected without an image.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use metadata::{MetadataRecord, decode_record};
-use types::{SortedMap, SortedSet, TopicPartition, Uuid};
+use types::{TopicPartition, Uuid};
 
 /// Created topics with their partitions, and ids of deleted topics: their creation may be older than the log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KnownTopics {
     /// The newest topic with each name.
-    names: SortedMap<String, Uuid>,
-    partitions: SortedMap<Uuid, SortedSet<i32>>,
-    deleted: SortedSet<Uuid>,
+    names: BTreeMap<String, Uuid>,
+    partitions: BTreeMap<Uuid, BTreeSet<i32>>,
+    deleted: BTreeSet<Uuid>,
 }
 
 /// The types of TopicRecord, PartitionRecord and RemoveTopicRecord, which are the second byte of a value: few others

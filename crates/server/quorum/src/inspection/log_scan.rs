@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use io::disk::OpenMode;
 use io::{Disk, DiskFile};
 use record::RecordBatch;
-use types::{ColdSort, Offset};
+use types::Offset;
 
 use super::segment_scan::{Scanned, SegmentScan};
 
@@ -69,7 +69,7 @@ fn named(
     let files = entries.iter().filter(|entry| !entry.is_directory);
     let mut found: Vec<_> =
         files.filter_map(|entry| Some((base_offset(&entry.name)?, directory.join(&entry.name)))).collect();
-    found.cold_sort();
+    found.sort();
     Ok(found)
 }
 

@@ -23,13 +23,14 @@ mod remote_topics;
 mod repairs;
 mod segment_scan;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use io::Disk;
 use raft::OffsetAndEpoch;
 use raft::snapshot::RecoveredSnapshots;
 use storage::checkpoint::LeaderEpochCheckpoint;
-use types::{NodeId, Offset, SortedSet};
+use types::{NodeId, Offset};
 
 use crate::metadata_batch::data_values;
 use crate::quorum_state_file::QuorumStateFile;
@@ -142,7 +143,7 @@ pub fn inspect(at: Inspected<'_>) -> Result<Repairs, MetadataRefusal> {
         return Err(MetadataRefusal::OlderThan(path));
     }
     // Last: only whole metadata tells the topics' settings.
-    let mut topics = SortedSet::new();
+    let mut topics = BTreeSet::new();
     for data_directory in at.log_directories.iter().filter(|_| !at.has_remote_storage) {
         let found = remote.in_directory(at.disk, data_directory, &known);
         topics.extend(found.map_err(|source| io((data_directory.clone(), source)))?);
@@ -155,9 +156,9 @@ fn snapshots(
     disk: &Disk,
     directory: &Path,
     start: Offset,
-) -> Result<SortedSet<OffsetAndEpoch>, MetadataRefusal> {
+) -> Result<BTreeSet<OffsetAndEpoch>, MetadataRefusal> {
     let entries = match disk.read_directory(directory) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(SortedSet::new()),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
         entries => entries.map_err(|source| MetadataRefusal::Io { path: directory.to_owned(), source })?,
     };
     let names = entries.iter().map(|entry| entry.name.as_str());

@@ -1,10 +1,11 @@
 //! Why a node does not start with the metadata on disk.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use raft::OffsetAndEpoch;
 use raft::snapshot::InconsistentSnapshots;
-use types::{LeaderEpoch, Offset, SortedSet, TopicPartition, Uuid};
+use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use super::log_scan::Damage;
 use crate::snapshot_file::SnapshotError;
@@ -61,7 +62,7 @@ pub enum MetadataRefusal {
     },
     /// Partitions in the data directories have old records in remote storage, which this node does not have.
     #[error("{} has records in remote storage (remote.storage.enable=true), and this node has none (remote.log.storage.system.enable)", named(.0))]
-    RemoteRecords(SortedSet<String>),
+    RemoteRecords(BTreeSet<String>),
     /// The files of formatting are damaged, and no node has used the directory since.
     #[error("{0}; no node has used this directory since it was formatted")]
     Unused(SnapshotError),
@@ -92,7 +93,7 @@ pub enum LongerLog {
 }
 
 /// The first topics, and the number of the others.
-fn named(topics: &SortedSet<String>) -> String {
+fn named(topics: &BTreeSet<String>) -> String {
     const NAMED: usize = 10;
     let first = topics.iter().take(NAMED).map(String::as_str).collect::<Vec<_>>().join(", ");
     match topics.len() {

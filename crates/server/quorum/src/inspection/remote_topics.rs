@@ -1,6 +1,7 @@
 //! Topics whose old records are in remote storage (KIP-405): on this disk, their history has no beginning. Who serves their logs forgets
 //! where it is.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use bytes::Bytes;
@@ -8,7 +9,6 @@ use io::Disk;
 use metadata::{ConfigResourceType, MetadataRecord, decode_record};
 use storage::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 use storage::log_dirs::has_remote_start;
-use types::{SortedMap, SortedSet};
 
 use super::known_topics::KnownTopics;
 use super::partitions;
@@ -18,7 +18,7 @@ const TYPES: [u8; 2] = [2, 4];
 
 /// By the names of topics: whether the newest one has `remote.storage.enable=true`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RemoteTopics(SortedMap<String, bool>);
+pub(super) struct RemoteTopics(BTreeMap<String, bool>);
 
 impl RemoteTopics {
     /// The value of the next metadata record.
@@ -57,7 +57,7 @@ impl RemoteTopics {
         disk: &Disk,
         data_directory: &Path,
         known: &KnownTopics,
-    ) -> std::io::Result<SortedSet<String>> {
+    ) -> std::io::Result<BTreeSet<String>> {
         let mut found = partitions::in_use(disk, data_directory)?;
         let starts =
             OffsetCheckpoint::new(disk.clone(), data_directory, OffsetCheckpointKind::LogStart).read();

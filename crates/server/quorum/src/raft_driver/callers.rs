@@ -1,16 +1,17 @@
 //! Those that wait until this replica answers their requests.
 
+use std::collections::BTreeMap;
+
 use raft::{Caller, ChangeRefusal, QuorumResponse};
 use tokio::sync::oneshot;
-use types::SortedMap;
 
 /// The callers without an answer so far.
 #[derive(Debug, Default)]
 pub(crate) struct Callers {
     last: u64,
-    requests: SortedMap<Caller, oneshot::Sender<QuorumResponse>>,
+    requests: BTreeMap<Caller, oneshot::Sender<QuorumResponse>>,
     /// Those that wait for a change of the voters.
-    voter_changes: SortedMap<Caller, oneshot::Sender<Result<(), ChangeRefusal>>>,
+    voter_changes: BTreeMap<Caller, oneshot::Sender<Result<(), ChangeRefusal>>>,
 }
 
 impl Callers {

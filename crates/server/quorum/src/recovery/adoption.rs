@@ -1,12 +1,13 @@
 //! Which partitions' directories are added to the metadata.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use metadata::{DirectoryId, MetadataImage, MetadataRecord};
 use protocol::records::partition_record::PartitionRecord;
 use protocol::records::topic_record::TopicRecord;
 use storage::log_dirs::{DirectoryKind, DirectoryName};
-use types::{ColdSort, NodeId, SortedMap, SortedSet, TopicPartition, Uuid};
+use types::{NodeId, TopicPartition, Uuid};
 
 use super::found::FoundPartition;
 use super::kept::Kept;
@@ -19,9 +20,9 @@ pub struct AdoptedTopic {
     /// Its id.
     pub id: Uuid,
     /// The partitions whose records are available again.
-    pub partitions: SortedSet<i32>,
+    pub partitions: BTreeSet<i32>,
     /// Partitions in between without a directory: they start empty.
-    pub empty: SortedSet<i32>,
+    pub empty: BTreeSet<i32>,
     /// The metadata did not contain the topic at all: its settings are lost.
     pub is_new: bool,
 }
@@ -56,17 +57,17 @@ impl Adoption {
 /// Adds partitions that only exist as directories to the metadata in `kept`.
 pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -> Adoption {
     let mut adoption = Adoption::default();
-    let mut in_use: SortedSet<TopicPartition> =
+    let mut in_use: BTreeSet<TopicPartition> =
         found.iter().filter(|it| is_in_use(it)).map(|it| it.name.partition.clone()).collect();
-    let mut topics: SortedMap<Uuid, Vec<FoundPartition>> = SortedMap::new();
+    let mut topics: BTreeMap<Uuid, Vec<FoundPartition>> = BTreeMap::new();
     for partition in found {
         topics.entry(partition.topic_id).or_default().push(partition);
     }
     // If two topics have the same name, the one in use keeps it.
     let mut topics: Vec<_> = topics.into_iter().collect();
-    topics.cold_sort_by_key(|(_, directories)| !directories.iter().any(is_in_use));
+    topics.sort_by_key(|(_, directories)| !directories.iter().any(is_in_use));
     for (id, mut directories) in topics {
-        directories.cold_sort_by_key(|it| (!is_in_use(it), it.path.clone()));
+        directories.sort_by_key(|it| (!is_in_use(it), it.path.clone()));
         let known = kept.image.topics.by_id(id).map(|topic| topic.name.to_string());
         let name = known.clone().unwrap_or_else(|| directories[0].name.partition.topic.to_string());
         let refused = match (&known, kept.image.topics.by_name(&name)) {
@@ -89,8 +90,8 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
             }
             continue;
         }
-        let mut chosen: SortedMap<i32, FoundPartition> = SortedMap::new();
-        let mut taken_back = SortedSet::new();
+        let mut chosen: BTreeMap<i32, FoundPartition> = BTreeMap::new();
+        let mut taken_back = BTreeSet::new();
         for directory in directories {
             let index = directory.name.partition.partition;
             let partition = TopicPartition { topic: name.as_str().into(), partition: index };
@@ -107,7 +108,7 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
             chosen.insert(index.0, directory);
         }
         let of_topic = kept.image.topics.by_id(id).map(|topic| topic.partitions.keys().map(|index| index.0));
-        let partitions_known: SortedSet<i32> = of_topic.into_iter().flatten().collect();
+        let partitions_known: BTreeSet<i32> = of_topic.into_iter().flatten().collect();
         let missing = missing(&partitions_known, chosen.keys().copied());
         for record in records(&kept.image, &name, id, known.is_none(), &missing, &chosen, node) {
             kept.image.replay(&record).expect("the topic and its partitions were not there");
@@ -119,17 +120,17 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
             adoption.topics.push(AdoptedTopic { name, id, partitions: taken_back, empty, is_new });
         }
     }
-    adoption.topics.cold_sort_by(|one, other| one.name.cmp(&other.name));
+    adoption.topics.sort_by(|one, other| one.name.cmp(&other.name));
     adoption
 }
 
 /// The partitions without a record: those found, and all before the last one.
-fn missing(known: &SortedSet<i32>, found: impl Iterator<Item = i32>) -> Vec<i32> {
-    let found: SortedSet<i32> = found.collect();
+fn missing(known: &BTreeSet<i32>, found: impl Iterator<Item = i32>) -> Vec<i32> {
+    let found: BTreeSet<i32> = found.collect();
     let last = found.iter().chain(known).max().copied();
     // A larger number is damage: it must not need the memory for so many partitions.
     let before_last = last.filter(|last| *last < PARTITIONS_MAX).map_or(0..0, |last| 0..last);
-    let all: SortedSet<i32> = before_last.chain(found).collect();
+    let all: BTreeSet<i32> = before_last.chain(found).collect();
     all.difference(known).copied().collect()
 }
 
@@ -152,7 +153,7 @@ fn records(
     topic_id: Uuid,
     is_new: bool,
     missing: &[i32],
-    found: &SortedMap<i32, FoundPartition>,
+    found: &BTreeMap<i32, FoundPartition>,
     node: NodeId,
 ) -> Vec<MetadataRecord> {
     let topic = TopicRecord { name: name.to_owned(), topic_id, ..Default::default() };

@@ -1,6 +1,7 @@
 //! Recovery where other controllers have the metadata: this node copies it from them again. A log that is made of what is left here
 //! would lack records for good, and the others would take it for complete.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use io::Disk;
@@ -9,7 +10,7 @@ use raft::{
     ControlRecord, ElectionState, Endpoints, Forgotten, KRaftVersion, OffsetAndEpoch, ReplicaKey, VoterNode,
     VoterSet,
 };
-use types::{NodeId, SortedSet, Uuid};
+use types::{NodeId, Uuid};
 
 use super::kept::Kept;
 use super::rewrite::{QUORUM_STATE, is_replaced};
@@ -119,7 +120,7 @@ pub fn put_back(node: &StoppedNode) -> Result<(), RecoveryError> {
     let directory = node.metadata_directory.join(METADATA_LOG_DIRECTORY);
     if let Some(taken) = Taken::read(disk, &directory)? {
         let names = files(disk, &directory)?;
-        let originals: SortedSet<&str> = names.iter().filter_map(|name| taken.original(name)).collect();
+        let originals: BTreeSet<&str> = names.iter().filter_map(|name| taken.original(name)).collect();
         let has_records = |name: &str| [".log", ".checkpoint"].iter().any(|suffix| name.ends_with(suffix));
         if !taken.is_whole || originals.iter().any(|name| has_records(name) && *name != first_snapshot()) {
             // The first snapshot was not taken away if it contained the last voters.

@@ -1,9 +1,11 @@
 //! A damaged metadata log, of which other controllers have more than this one.
 
+use std::collections::BTreeSet;
+
 use io::Disk;
 use io::disk::OpenMode;
 use raft::{ElectionState, Forgotten, KRaftVersion, ReplicaLog, VoterSet};
-use types::{NodeId, Offset, SortedSet};
+use types::{NodeId, Offset};
 
 use super::only_voter_test::{of_dynamic_quorum, plan_for, start, stopped, write_voters};
 use super::{Recovery, StoppedNode, is_taken_away, put_back};
@@ -95,7 +97,7 @@ async fn a_log_that_was_taken_away_in_part_is_put_back_whole() {
     let (disk, directory) = (&node.options.disk, node.data_directory.join(METADATA_LOG_DIRECTORY));
     let names = || {
         let entries = disk.read_directory(&directory).expect("there");
-        entries.into_iter().map(|entry| entry.name).collect::<SortedSet<_>>()
+        entries.into_iter().map(|entry| entry.name).collect::<BTreeSet<_>>()
     };
     let before = names();
     let recovery = plan_for(&node, false);

@@ -7,7 +7,7 @@ use raft::snapshot::{SnapshotFileName, SnapshotFileState};
 use raft::{ControlRecordsState, KRaftVersion, OffsetAndEpoch, VoterSet};
 use record::{AnyBatch, RecordBatch};
 use storage::checkpoint::LeaderEpochCheckpoint;
-use types::{ColdSort, LeaderEpoch, NodeId, Offset};
+use types::{LeaderEpoch, NodeId, Offset};
 
 use super::only_voter::FoundQuorum;
 use super::{RecoveryError, StoppedNode};
@@ -174,7 +174,7 @@ impl Reader {
             .filter(|name| name.state == SnapshotFileState::Complete)
             .map(|name| name.id)
             .collect();
-        ids.cold_sort();
+        ids.sort();
         let mut is_loaded = false;
         for id in ids.into_iter().rev() {
             reader.next.offset = reader.next.offset.max(id.offset);

@@ -1,11 +1,13 @@
 //! A topic that has lost its settings would be local, and the brokers would delete its records in remote storage. So a recovery sets the mode
 //! that the topic's logs show, and keeps the default retention from deleting them.
 
+use std::collections::BTreeMap;
+
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage, MetadataRecord, STORAGE_FEATURES, TIERING_FEATURE};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
-use types::{NodeId, REMOTE_LOG_METADATA_TOPIC, SortedMap};
+use types::{NodeId, REMOTE_LOG_METADATA_TOPIC};
 
 use super::adoption::AdoptedTopic;
 use super::found::FoundPartition;
@@ -20,7 +22,7 @@ pub(super) fn restore(
     is_damaged: bool,
 ) -> Vec<(String, StorageMode)> {
     restore_internal_topics(image);
-    let mut restored = SortedMap::new();
+    let mut restored = BTreeMap::new();
     for log in found {
         let Some(topic) = image.topics.by_id(log.topic_id) else { continue };
         let resource = ConfigResource::topic(&*topic.name);

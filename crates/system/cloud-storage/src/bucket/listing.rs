@@ -1,9 +1,10 @@
 //! What the library cannot do with a listing: skip the objects of other programs, and read storage classes. Extensions of its request and
 //! its answer carry these past it.
 
+use std::collections::BTreeSet;
+
 use quick_xml::escape::unescape;
 use remote_storage::Key;
-use types::SortedSet;
 
 use super::refusal::elements;
 
@@ -17,7 +18,7 @@ pub(super) enum Listing {
 
 /// The keys of the objects in a listing that cannot be read at once.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Frozen(pub(super) SortedSet<String>);
+pub(super) struct Frozen(pub(super) BTreeSet<String>);
 
 /// Removes the objects whose names, after `root`, are not keys. The library would fail the whole page for `a//b`, and would report `a/` and
 /// `/a` as the object `a`. An entry that cannot be read stays, so that the library reports it.

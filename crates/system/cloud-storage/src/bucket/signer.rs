@@ -13,7 +13,6 @@ use object_store::client::HttpRequest;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use remote_storage::{Cause, StoreError};
 use security::aws::{ALGORITHM, Signing, sha256};
-use types::ColdSort;
 
 use super::credentials::Kept;
 use super::route::Route;
@@ -92,7 +91,7 @@ fn sign(request: &mut HttpRequest, host: &str, keys: &AwsCredential, region: &st
 
     let mut names: Vec<&str> = request.headers().keys().map(|name| name.as_str()).collect();
     names.retain(|name| !["authorization", "content-length", "user-agent"].contains(name));
-    names.cold_sort();
+    names.sort();
     let line =
         |name: &&str| format!("{name}:{}\n", String::from_utf8_lossy(request.headers()[*name].as_bytes()));
     let (headers, names) = (names.iter().map(line).collect::<String>(), names.join(";"));
@@ -114,7 +113,7 @@ fn canonical_query(query: &str) -> String {
     };
     let mut pairs: Vec<_> =
         query.split_terminator('&').map(|pair| pair.split_once('=').unwrap_or((pair, ""))).collect();
-    pairs.cold_sort();
+    pairs.sort();
     Vec::from_iter(pairs.iter().map(|(name, value)| format!("{name}={}", escaped(value)))).join("&")
 }
 

@@ -1,5 +1,6 @@
 //! A connection to one node that speaks messages: versions agreed at the start, requests encoded, answers decoded.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -13,7 +14,7 @@ use protocol::messages::api_versions_response::ApiVersionsResponse;
 use protocol::{AnyRequest, AnyResponse, EncodeError, Reader, Request, RequestType, Writer};
 use security::sasl::Mechanism;
 use tokio::time::Instant;
-use types::{ErrorCode, NodeId, SortedMap};
+use types::{ErrorCode, NodeId};
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector, SaslLogin, Traffic};
 use crate::tls::TlsHandshakeError;
@@ -147,9 +148,9 @@ pub struct ApiConnection {
     client_id: String,
     connection: Connection,
     /// Oldest and newest version that the node serves, by API key.
-    versions: SortedMap<i16, (i16, i16)>,
+    versions: BTreeMap<i16, (i16, i16)>,
     /// Levels of the cluster's features when the connection was opened (KIP-584).
-    features: SortedMap<String, i16>,
+    features: BTreeMap<String, i16>,
     /// A response did not arrive in time: a new connection is more likely to work.
     given_up: AtomicBool,
     /// When another connection has to take its place, because the node closes this one soon (KIP-368).
@@ -194,8 +195,8 @@ impl ApiConnection {
             address: address.to_owned(),
             client_id: settings.client_id.clone(),
             connection,
-            versions: SortedMap::new(),
-            features: SortedMap::new(),
+            versions: BTreeMap::new(),
+            features: BTreeMap::new(),
             given_up: AtomicBool::new(false),
             session_end: None,
         };

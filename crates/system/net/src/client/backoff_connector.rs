@@ -1,11 +1,12 @@
 //! Increases the timeout for addresses that did not answer (KIP-601). Otherwise, clients of a slow network would give up just before
 //! the connection is established, and add more load with each attempt.
 
+use std::collections::BTreeMap;
 use std::sync::MutexGuard;
 use std::time::Duration;
 
 use io::Entropy;
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector};
 use crate::tls::ClientTls;
@@ -16,7 +17,7 @@ pub struct BackoffConnector {
     /// `socket.connection.setup.timeout.max.ms`.
     timeout_max: Duration,
     entropy: Entropy,
-    failures: Mutex<SortedMap<String, u32>>,
+    failures: Mutex<BTreeMap<String, u32>>,
 }
 
 impl BackoffConnector {
@@ -58,7 +59,7 @@ impl BackoffConnector {
         (grown.saturating_mul(percent) / 100).min(self.timeout_max)
     }
 
-    fn failures(&self) -> MutexGuard<'_, SortedMap<String, u32>> {
+    fn failures(&self) -> MutexGuard<'_, BTreeMap<String, u32>> {
         self.failures.lock()
     }
 }

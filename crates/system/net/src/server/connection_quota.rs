@@ -4,12 +4,13 @@
 //! The inter-broker listener ignores the limit of the node; the least recently used connection of another listener is closed
 //! instead.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use types::{Mutex, SampleWindows, SortedMap};
+use types::{Mutex, SampleWindows};
 
 use super::connection_rates::{AddressRates, ConnectionRates, ListenerRates, TooFast};
 
@@ -21,13 +22,13 @@ pub struct ConnectionLimits {
     /// `max.connections.per.ip`.
     pub max_connections_per_ip: usize,
     /// `max.connections.per.ip.overrides`, resolved to addresses.
-    pub max_connections_per_ip_overrides: SortedMap<IpAddr, usize>,
+    pub max_connections_per_ip_overrides: BTreeMap<IpAddr, usize>,
     /// `listener.name.<name>.max.connections`, by the listener's name.
-    pub max_connections_per_listener: SortedMap<String, usize>,
+    pub max_connections_per_listener: BTreeMap<String, usize>,
     /// `max.connection.creation.rate`: new connections per second on all listeners.
     pub max_creation_rate: f64,
     /// `listener.name.<name>.max.connection.creation.rate`, by the listener's name.
-    pub max_creation_rate_per_listener: SortedMap<String, f64>,
+    pub max_creation_rate_per_listener: BTreeMap<String, f64>,
     /// The listener that ignores `max_connections` and `max_creation_rate`, provided that there is another.
     pub inter_broker_listener: Option<String>,
 }
@@ -37,10 +38,10 @@ impl Default for ConnectionLimits {
         Self {
             max_connections: usize::MAX,
             max_connections_per_ip: usize::MAX,
-            max_connections_per_ip_overrides: SortedMap::new(),
-            max_connections_per_listener: SortedMap::new(),
+            max_connections_per_ip_overrides: BTreeMap::new(),
+            max_connections_per_listener: BTreeMap::new(),
             max_creation_rate: f64::INFINITY,
-            max_creation_rate_per_listener: SortedMap::new(),
+            max_creation_rate_per_listener: BTreeMap::new(),
             inter_broker_listener: None,
         }
     }
@@ -81,8 +82,8 @@ struct State {
     limits: ConnectionLimits,
     rates: ConnectionRates,
     total: usize,
-    per_ip: SortedMap<IpAddr, usize>,
-    per_listener: SortedMap<Arc<str>, usize>,
+    per_ip: BTreeMap<IpAddr, usize>,
+    per_listener: BTreeMap<Arc<str>, usize>,
 }
 
 /// A connection that is counted. Dropping it ends that.
@@ -98,8 +99,8 @@ impl ConnectionQuota {
             limits,
             rates: ConnectionRates::new(windows),
             total: 0,
-            per_ip: SortedMap::new(),
-            per_listener: SortedMap::new(),
+            per_ip: BTreeMap::new(),
+            per_listener: BTreeMap::new(),
         };
         Self { state: Mutex::new(state), changed: Notify::new() }
     }

@@ -3,13 +3,14 @@
 //! As in Kafka, new connections wait if their listener or the node has reached its rate. If only their address has, they are closed,
 //! so that other clients of the listener do not wait.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use quota::EventRates;
 use tokio::time::Instant;
-use types::{SampleWindows, SortedMap};
+use types::SampleWindows;
 
 /// The quota `connection_creation_rate` of addresses, in connections per second.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -17,7 +18,7 @@ pub struct AddressRates {
     /// For addresses without their own; `None`: no limit.
     pub default: Option<f64>,
     /// By address.
-    pub by_address: SortedMap<IpAddr, f64>,
+    pub by_address: BTreeMap<IpAddr, f64>,
 }
 
 /// An address has reached its rate.

@@ -1,11 +1,12 @@
 //! The open connections, so that the server can close them.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker};
 
 use tokio::time::Instant;
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use crate::ConnectionContext;
 
@@ -30,7 +31,7 @@ pub(super) struct ConnectionRegistry {
 
 #[derive(Default)]
 struct State {
-    connections: SortedMap<u64, Entry>,
+    connections: BTreeMap<u64, Entry>,
     is_finishing: bool,
 }
 

@@ -27,6 +27,7 @@ use types::Mutex;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -39,7 +40,6 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::Instant;
-use types::SortedMap;
 
 use self::connection::Connection;
 use self::connection_log::ConnectionLog;
@@ -99,7 +99,7 @@ struct Shared {
     quota: Arc<ConnectionQuota>,
     registry: ConnectionRegistry,
     log: ConnectionLog,
-    counters: Mutex<SortedMap<Arc<str>, Arc<ListenerCounters>>>,
+    counters: Mutex<BTreeMap<Arc<str>, Arc<ListenerCounters>>>,
     requests: RequestMetrics,
     next_connection_id: AtomicU64,
     phase: watch::Sender<Phase>,

@@ -1,10 +1,10 @@
 //! Writes the same log line at most once a second, with the number of repetitions. Otherwise, a client that fails in a loop
 //! would write hundreds.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
-use types::SortedMap;
 
 /// The minimum time between two equal lines.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -14,7 +14,7 @@ const LINES_MAX: usize = 100;
 
 /// Lines of the last second. Lines with the same `K` are equal; `L` is the additional data of the last one.
 pub(super) struct RepeatedLines<K, L> {
-    lines: SortedMap<K, Repeated<L>>,
+    lines: BTreeMap<K, Repeated<L>>,
 }
 
 struct Repeated<L> {
@@ -26,7 +26,7 @@ struct Repeated<L> {
 
 impl<K: Ord + Clone, L> RepeatedLines<K, L> {
     pub(super) fn new() -> Self {
-        Self { lines: SortedMap::new() }
+        Self { lines: BTreeMap::new() }
     }
 
     /// Whether the line can be tracked. Removes lines that were not repeated within a second.

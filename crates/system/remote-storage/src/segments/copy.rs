@@ -1,5 +1,6 @@
 //! From a segment to its objects.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use protocol::Writer;
 use tiering::RemoteSegment;
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use super::chunks::ChunkIndex;
 use super::manifest::{self, Encryption, Manifest, SegmentIndexes, Version};
@@ -27,7 +28,7 @@ pub struct NewSegment {
     /// Whether the first one is compressed.
     pub is_compressed: bool,
     /// Its other files.
-    pub indexes: SortedMap<Index, Vec<u8>>,
+    pub indexes: BTreeMap<Index, Vec<u8>>,
 }
 
 /// The bytes of the object `.log`, part by part.
@@ -225,10 +226,10 @@ impl RemoteSegments {
 
 /// The object `.indexes`. Each index is encrypted by itself unless it is empty, and none is compressed.
 fn join(
-    indexes: &SortedMap<Index, Vec<u8>>,
+    indexes: &BTreeMap<Index, Vec<u8>>,
     transform: &Transform,
 ) -> Result<(Vec<u8>, SegmentIndexes), String> {
-    let (mut joined, mut places) = (Vec::new(), SortedMap::new());
+    let (mut joined, mut places) = (Vec::new(), BTreeMap::new());
     for (index, content) in indexes {
         let start = joined.len();
         if !content.is_empty() {

@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tiering::{Cleaned, RemoteSegment, SegmentId};
-use types::{ColdCollect, ColdSort, LeaderEpoch, NodeId, Offset, SortedMap};
+use types::{LeaderEpoch, NodeId, Offset};
 
 use super::Index;
 use super::chunks::ChunkIndex;
@@ -59,7 +59,7 @@ pub(super) struct Encryption {
 }
 
 impl SegmentIndexes {
-    pub(super) fn new(places: &SortedMap<Index, Range<usize>>) -> Self {
+    pub(super) fn new(places: &BTreeMap<Index, Range<usize>>) -> Self {
         let place =
             |index| places.get(&index).map(|it| Place { position: it.start as u32, size: it.len() as u32 });
         Self {
@@ -96,8 +96,7 @@ impl SegmentIndexes {
 /// `remoteLogSegmentMetadata`.
 pub(super) fn describe(segment: &RemoteSegment) -> Value {
     let (id, partition) = (&segment.id, segment.id.partition);
-    let epochs: BTreeMap<i32, i64> =
-        segment.epochs.iter().map(|(epoch, start)| (epoch.0, start.0)).cold_collect();
+    let epochs: BTreeMap<i32, i64> = segment.epochs.iter().map(|(epoch, start)| (epoch.0, start.0)).collect();
     let mut described = json!({
         "remoteLogSegmentId": {
             "topicIdPartition": {
@@ -135,7 +134,7 @@ impl Manifest {
         let mut epochs = epochs
             .map(|(epoch, start)| Some((LeaderEpoch(epoch.parse().ok()?), offset(start)?)))
             .collect::<Option<Vec<_>>>()?;
-        epochs.cold_sort();
+        epochs.sort();
         let cleaned = match &described["milenaCleaned"] {
             Value::Null => None,
             it => Some(Cleaned {

@@ -29,12 +29,13 @@ mod stored_test;
 mod transform;
 mod verify;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use io::Blocking;
 use tiering::{RemoteSegment, SegmentId};
-use types::{Mutex, SortedMap, Uuid};
+use types::{Mutex, Uuid};
 
 use crate::{Cause, Key, ObjectStore, StoreError, StoreSettings};
 pub use copy::NewSegment;
@@ -150,9 +151,9 @@ impl RemoteSegments {
     /// # Errors
     /// If the store fails.
     #[io::boxed]
-    pub async fn list(&self, of: &SegmentId, meter: &Meter) -> Result<SortedMap<Uuid, Listed>, StoreError> {
+    pub async fn list(&self, of: &SegmentId, meter: &Meter) -> Result<BTreeMap<Uuid, Listed>, StoreError> {
         let (directory, mut after) = (self.directory(of), None);
-        let mut found: SortedMap<Uuid, (u64, usize)> = SortedMap::new();
+        let mut found: BTreeMap<Uuid, (u64, usize)> = BTreeMap::new();
         let needed = || self.suffixes().iter().filter(|suffix| **suffix != names::TRANSACTIONS);
         loop {
             meter.note_write(0);

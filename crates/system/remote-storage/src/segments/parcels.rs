@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Range;
 
 use bytes::Bytes;
-use types::{ColdSort, Uuid};
+use types::Uuid;
 
 use super::read::named;
 use super::{ParcelPart, RemoteSegments};
@@ -173,8 +173,7 @@ impl RemoteSegments {
             Some(())
         })
         .await?;
-        parcels
-            .cold_sort_by(|one, other| (one.id.source, &one.id.name).cmp(&(other.id.source, &other.id.name)));
+        parcels.sort_by(|one, other| (one.id.source, &one.id.name).cmp(&(other.id.source, &other.id.name)));
         Ok(parcels)
     }
 

@@ -3,13 +3,14 @@
 //! With `encryption.enabled`, each batch is sealed alone, so that a reader can get any range. An object then begins with the wrapped key of
 //! its series.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use io::Blocking;
 use record::{ObjectId, Pointer};
-use types::{Mutex, SortedMap, Uuid};
+use types::{Mutex, Uuid};
 
 use super::transform::{DataKey, ENCRYPTION_BYTES, Transform, random};
 use super::{Keyring, Meter, RemoteSegments};
@@ -29,7 +30,7 @@ pub struct SharedObjects {
     blocking: Blocking,
     directory: String,
     /// By generation and series.
-    keys: Mutex<SortedMap<(i64, u64), Arc<SeriesKey>>>,
+    keys: Mutex<BTreeMap<(i64, u64), Arc<SeriesKey>>>,
     /// Counts all requests.
     pub meter: Meter,
 }

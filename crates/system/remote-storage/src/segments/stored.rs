@@ -1,11 +1,12 @@
 //! The segments of a store as a restore finds them: by their keys and manifests, without a ledger.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use tiering::{RemoteSegment, SegmentId};
-use types::{ColdSort, Offset, PartitionIndex, SortedMap, TopicIdPartition, TopicName};
+use types::{Offset, PartitionIndex, TopicIdPartition, TopicName};
 
 use super::manifest::{self, Manifest};
 use super::names::{self, INDEXES, LOG, MANIFEST};
@@ -71,7 +72,7 @@ impl RemoteSegments {
     #[io::boxed]
     pub async fn stored_segments(&self, beginning: &str) -> Result<Vec<StoredSegment>, StoreError> {
         let (mut segments, mut incomplete, mut topic) =
-            (Vec::new(), SortedMap::<_, Incomplete>::new(), TopicName::from(""));
+            (Vec::new(), BTreeMap::<_, Incomplete>::new(), TopicName::from(""));
         self.each_object(beginning, &mut |key, object| {
             let [directory, index, file] = key.split('/').collect::<Vec<_>>()[..] else { return None };
             let (name, topic_id) = directory.split_at_checked(directory.len().checked_sub(ID_BYTES)?)?;
@@ -104,7 +105,7 @@ impl RemoteSegments {
             Some(())
         })
         .await?;
-        segments.cold_sort_by_key(|it| (it.id.partition, it.start, it.id.id));
+        segments.sort_by_key(|it| (it.id.partition, it.start, it.id.id));
         Ok(segments)
     }
 

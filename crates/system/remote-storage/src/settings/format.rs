@@ -1,8 +1,7 @@
 //! The settings that say how segments become objects.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
-
-use types::{ColdSort, SortedSet};
 
 use super::{PlugIn, SettingError};
 
@@ -31,7 +30,7 @@ pub(crate) struct AivenFormat {
     pub(crate) spares_compressed: bool,
     /// The pair for new segments comes first; none without encryption.
     pub(crate) key_pairs: Vec<KeyFiles>,
-    pub(crate) custom_fields: SortedSet<CustomField>,
+    pub(crate) custom_fields: BTreeSet<CustomField>,
 }
 
 /// A pair of RSA keys.
@@ -85,7 +84,7 @@ fn key_pairs(plug_in: &PlugIn<'_>) -> Result<Vec<KeyFiles>, SettingError> {
     if !ids.contains(&active) || active.contains(':') {
         return Err(plug_in.wrong(KEY_PAIR, format!("it has to be one of {KEY_PAIRS}, without a colon")));
     }
-    ids.cold_sort_by_key(|id| *id != active);
+    ids.sort_by_key(|id| *id != active);
     let files = |id: &str| {
         let file = |kind| plug_in.required(&format!("{KEY_PAIRS}.{id}.{kind}.key.file")).map(PathBuf::from);
         Ok(KeyFiles { id: id.to_owned(), public: file("public")?, private: file("private")? })

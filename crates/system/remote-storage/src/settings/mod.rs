@@ -12,12 +12,12 @@ mod settings_test;
 mod sources;
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use config::{AIVEN_PLUG_IN as AIVEN, LOCAL_TIERED_STORAGE as LOCAL, Properties};
-use types::SortedSet;
 use web::client::HttpAddress;
 
 pub use security::aws::AwsKeys;
@@ -215,7 +215,7 @@ impl StoreSettings {
 pub(crate) struct PlugIn<'a> {
     properties: &'a Properties,
     prefix: &'a str,
-    asked: RefCell<SortedSet<String>>,
+    asked: RefCell<BTreeSet<String>>,
 }
 
 impl<'a> PlugIn<'a> {

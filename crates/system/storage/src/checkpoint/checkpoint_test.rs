@@ -1,10 +1,11 @@
 //! Checkpoints are read back as written, and their bytes are Apache Kafka's.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use ::io::Disk;
 use ::io::disk::SimulatedDisk;
-use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset, SortedMap, TopicPartition, Uuid};
+use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use super::*;
 
@@ -25,7 +26,7 @@ fn offsets_are_written_as_kafka_writes_them() {
     let disk = disk();
     let checkpoint = OffsetCheckpoint::new(disk.clone(), Path::new(""), OffsetCheckpointKind::RecoveryPoint);
     assert!(checkpoint.read().expect("no file is an empty checkpoint").is_empty());
-    let offsets = SortedMap::from([
+    let offsets = BTreeMap::from([
         (TopicPartition::new("a", 0), Offset(7)),
         (TopicPartition::new("b-c", 11), Offset(0)),
     ]);

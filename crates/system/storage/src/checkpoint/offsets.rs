@@ -1,9 +1,10 @@
 //! One offset for each partition of a data directory.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{Offset, SortedMap, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::text::{self, CheckpointError};
 
@@ -43,7 +44,7 @@ impl OffsetCheckpoint {
     ///
     /// # Errors
     /// When the file cannot be read or is malformed; callers fall back to offset 0 as Kafka does.
-    pub fn read(&self) -> Result<SortedMap<TopicPartition, Offset>, CheckpointError> {
+    pub fn read(&self) -> Result<BTreeMap<TopicPartition, Offset>, CheckpointError> {
         Ok(text::read(&self.disk, &self.path, parse_entry)?.into_iter().collect())
     }
 
@@ -56,7 +57,7 @@ impl OffsetCheckpoint {
     ///
     /// # Errors
     /// If the file system fails.
-    pub fn write(&self, offsets: &SortedMap<TopicPartition, Offset>) -> Result<(), CheckpointError> {
+    pub fn write(&self, offsets: &BTreeMap<TopicPartition, Offset>) -> Result<(), CheckpointError> {
         let entries = offsets.iter().map(|(at, offset)| format!("{} {} {offset}", at.topic, at.partition));
         text::write(&self.disk, &self.path, entries)
     }

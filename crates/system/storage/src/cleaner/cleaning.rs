@@ -1,13 +1,13 @@
 //! One cleaning of one log, in steps of limited reading and writing, so that its driver can throttle and stop it.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use record::Limits;
 use record::{AnyBatch, RecordError};
-use types::{Offset, ProducerId, SortedMap};
+use types::{Offset, ProducerId};
 
 use super::group::group;
 use super::offset_map::{MapBounds, OffsetMap};
@@ -74,7 +74,7 @@ pub struct Cleaning {
     range: Cleanable,
     /// The view of the log when it was made durable.
     view: Arc<View>,
-    producers: SortedMap<ProducerId, LastOfProducer>,
+    producers: BTreeMap<ProducerId, LastOfProducer>,
     transactions: CleanedTransactions,
     map: OffsetMap,
     phase: Phase,
@@ -388,7 +388,7 @@ pub(super) fn learn(
     Ok(true)
 }
 
-pub(super) fn last_of_producers(state: &State) -> SortedMap<ProducerId, LastOfProducer> {
+pub(super) fn last_of_producers(state: &State) -> BTreeMap<ProducerId, LastOfProducer> {
     let producers = state.producers.producers().map(|producer| {
         let last = match producer.last_batch() {
             Some(batch) => LastOfProducer::Data(batch.last_offset),

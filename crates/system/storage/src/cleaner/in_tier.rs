@@ -1,10 +1,11 @@
 //! The cleaning of segments in remote storage. The caller downloads them twice, window by window: first the dirty ones for their keys, and then
 //! all of them for their records. The local disk has only the new segment that is being written.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use types::{Offset, ProducerId, SortedMap};
+use types::{Offset, ProducerId};
 
 use super::cleaning::{CleanerSettings, last_of_producers, learn, new_map};
 use super::error::CleanError;
@@ -23,7 +24,7 @@ pub struct TierCleaning {
     settings: RemovalSettings,
     now_ms: i64,
     first_dirty: Offset,
-    producers: SortedMap<ProducerId, LastOfProducer>,
+    producers: BTreeMap<ProducerId, LastOfProducer>,
     transactions: CleanedTransactions,
     map: OffsetMap,
 }

@@ -111,7 +111,7 @@ impl OffsetMap {
 #[cfg(test)]
 mod tests {
 
-    use types::SortedMap;
+    use std::collections::BTreeMap;
 
     use super::*;
 
@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn it_knows_the_last_offset_of_each_key() {
         let mut map = map(1 << 20, 10_000);
-        let mut model = SortedMap::new();
+        let mut model = BTreeMap::new();
         for offset in 0..10_000i64 {
             let key = (offset * offset % 1_009).to_be_bytes();
             assert!(map.put(&key, Offset(offset)));

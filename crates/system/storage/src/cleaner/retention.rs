@@ -1,11 +1,13 @@
 //! Decides which records of a batch are kept.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use record::{
     AnyBatch, BatchBuilder, BatchOptions, BuildError, Codec, Compression, LegacyBatch, Limits, RecordBatch,
     RecordError, TimestampType,
 };
-use types::{Offset, ProducerEpoch, ProducerId, SortedMap};
+use types::{Offset, ProducerEpoch, ProducerId};
 
 use super::offset_map::OffsetMap;
 use super::read::control_key;
@@ -25,7 +27,7 @@ pub(super) enum LastOfProducer {
 #[derive(Debug)]
 pub(super) struct Retention<'a> {
     pub(super) map: &'a OffsetMap,
-    pub(super) producers: &'a SortedMap<ProducerId, LastOfProducer>,
+    pub(super) producers: &'a BTreeMap<ProducerId, LastOfProducer>,
     /// The batch that ends here stays, empty if necessary: a new replica learns from it where the log ends.
     pub(super) high_watermark: Offset,
     pub(super) now_ms: i64,

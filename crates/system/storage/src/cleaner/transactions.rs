@@ -1,7 +1,9 @@
 //! Which transactions still have records: markers of others may be removed, and aborted records are removed at once.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use record::{ControlRecordType, RecordBatch, control_batch};
-use types::{Offset, ProducerId, SortedMap, SortedSet};
+use types::{Offset, ProducerId};
 
 use crate::index::AbortedTransaction;
 
@@ -9,11 +11,11 @@ use crate::index::AbortedTransaction;
 #[derive(Clone, Debug, Default)]
 pub(super) struct CleanedTransactions {
     /// Aborted transactions that begin later.
-    ahead: SortedMap<Offset, Vec<AbortedTransaction>>,
+    ahead: BTreeMap<Offset, Vec<AbortedTransaction>>,
     /// Producers whose open transaction will be aborted.
-    aborted: SortedMap<ProducerId, OpenAborted>,
+    aborted: BTreeMap<ProducerId, OpenAborted>,
     /// Producers with records of a transaction that will be committed.
-    committed: SortedSet<ProducerId>,
+    committed: BTreeSet<ProducerId>,
 }
 
 #[derive(Clone, Debug)]

@@ -3,9 +3,8 @@
 //! Flushing them all at the end of a lap would saturate the disk, and delay the journal's own syncs. So each group of logs has its own
 //! position in the first half of the next lap. The second half is the reserve for a disk that lags.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
-
-use types::SortedMap;
 
 use crate::Log;
 
@@ -16,7 +15,7 @@ const LAP_BYTES_OF_LOG: u64 = 1 << 20;
 pub(super) const GROUP_SIZE_MAX: usize = 32;
 
 /// Logs by their names in the entries.
-pub(super) type Logs = SortedMap<Arc<str>, Weak<Log>>;
+pub(super) type Logs = BTreeMap<Arc<str>, Weak<Log>>;
 
 /// The size at which a lap with this many logs ends.
 pub(super) fn lap_bytes(logs: usize) -> u64 {

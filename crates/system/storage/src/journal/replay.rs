@@ -3,12 +3,13 @@
 //!
 //! If a log refuses its entries, the journal and its guard stay for that log alone: the entries of all others are cancelled.
 
+use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
 use std::path::Path;
 
 use ::io::disk::{BLOCK_BYTES, OpenMode};
 use ::io::{Disk, DiskFile};
-use types::{Offset, SortedMap, Uuid};
+use types::{Offset, Uuid};
 
 use super::files;
 use super::format::{Entry, Lap, ROUND_BYTES_MAX, Round, entries, round_header};
@@ -28,10 +29,10 @@ pub struct Replayed {
     /// Reasons why acknowledged records may be missing in spite of it.
     pub doubts: Vec<String>,
     /// Logs that must not be opened, by the names of their directories, with the errors. The journal keeps their entries.
-    pub refused: SortedMap<String, String>,
+    pub refused: BTreeMap<String, String>,
     /// Logs with entries for a segment that is gone with all later ones, by the names of their directories, with its base offset. Unless
     /// their topics are deleted, they have lost records.
-    pub absent: SortedMap<String, Offset>,
+    pub absent: BTreeMap<String, Offset>,
     /// The logs are whole, but other programs are still kept out: `meta.properties` could not be written.
     pub guard_error: Option<LogError>,
 }
@@ -59,7 +60,7 @@ struct Copy {
 }
 
 /// The entries that are not cancelled, by log and segment.
-type Copies = SortedMap<String, SortedMap<Offset, Vec<Copy>>>;
+type Copies = BTreeMap<String, BTreeMap<Offset, Vec<Copy>>>;
 
 /// What the files of a journal contain.
 #[derive(Default)]
@@ -118,7 +119,7 @@ pub(crate) fn give_up(
     disk: &Disk,
     directory: &Path,
     journal: Uuid,
-    refused: &SortedMap<String, String>,
+    refused: &BTreeMap<String, String>,
 ) -> Result<(), LogError> {
     let content = read(disk, directory, Some(journal))?;
     if !refused.is_empty() {
@@ -134,7 +135,7 @@ impl Content {
         &self,
         disk: &Disk,
         directory: &Path,
-        kept: &SortedMap<String, String>,
+        kept: &BTreeMap<String, String>,
     ) -> Result<(), LogError> {
         let Some((lap, mut position)) = self.end else { return Ok(()) };
         let path = files::path(directory, lap.number);
@@ -160,7 +161,7 @@ impl Content {
 
 /// Without an id, the files of any journal are read.
 fn read(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Result<Content, LogError> {
-    let (mut content, mut laps, mut round) = (Content::default(), SortedMap::new(), Vec::new());
+    let (mut content, mut laps, mut round) = (Content::default(), BTreeMap::new(), Vec::new());
     for path in [0, 1].map(|number| files::path(directory, number)) {
         let file = match disk.open(&path, OpenMode::Read) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {

@@ -3,7 +3,9 @@
 //! *Invariant:* a checkpoint is written from the open logs and, for the others, from these offsets. So a checkpoint
 //! that is written while logs are still being opened, or although one cannot be opened, loses nothing.
 
-use types::{Offset, SortedMap, SortedSet, TopicPartition};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{Offset, TopicPartition};
 
 use crate::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 
@@ -11,13 +13,13 @@ use crate::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointedOffsets {
     /// Recovery points; 0 for a partition that is missing.
-    recovery_points: SortedMap<TopicPartition, Offset>,
+    recovery_points: BTreeMap<TopicPartition, Offset>,
     /// Log start offsets; a partition that is missing starts at its first segment.
-    log_starts: SortedMap<TopicPartition, Offset>,
+    log_starts: BTreeMap<TopicPartition, Offset>,
     /// High watermarks; 0 for a partition that is missing.
-    high_watermarks: SortedMap<TopicPartition, Offset>,
+    high_watermarks: BTreeMap<TopicPartition, Offset>,
     /// First offsets that were not cleaned; a missing partition was never cleaned.
-    first_dirty: SortedMap<TopicPartition, Offset>,
+    first_dirty: BTreeMap<TopicPartition, Offset>,
 }
 
 impl CheckpointedOffsets {
@@ -27,7 +29,7 @@ impl CheckpointedOffsets {
         let read = |kind| {
             checkpoint(kind).read().unwrap_or_else(|error| {
                 tracing::warn!(%error, "checkpoint unreadable, treated as empty");
-                SortedMap::new()
+                BTreeMap::new()
             })
         };
         Self {
@@ -39,7 +41,7 @@ impl CheckpointedOffsets {
     }
 
     /// The offsets of one kind.
-    pub(super) fn of(&self, kind: OffsetCheckpointKind) -> &SortedMap<TopicPartition, Offset> {
+    pub(super) fn of(&self, kind: OffsetCheckpointKind) -> &BTreeMap<TopicPartition, Offset> {
         match kind {
             OffsetCheckpointKind::RecoveryPoint => &self.recovery_points,
             OffsetCheckpointKind::LogStart => &self.log_starts,
@@ -71,8 +73,8 @@ impl CheckpointedOffsets {
     }
 
     /// The partitions in any of the checkpoints.
-    pub(super) fn partitions(&self) -> SortedSet<TopicPartition> {
+    pub(super) fn partitions(&self) -> BTreeSet<TopicPartition> {
         let maps = [&self.recovery_points, &self.log_starts, &self.high_watermarks, &self.first_dirty];
-        maps.into_iter().flat_map(SortedMap::keys).cloned().collect()
+        maps.into_iter().flat_map(BTreeMap::keys).cloned().collect()
     }
 }

@@ -1,12 +1,13 @@
 //! One data directory: its lock, its identity and its checkpoints.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
 use ::io::disk::OpenMode;
 use ::io::{Disk, DiskFile};
-use types::{BrokerEpoch, Mutex, Offset, SortedMap, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, Offset, TopicPartition, Uuid};
 
 use super::shared_sync::SharedSync;
 use super::{CheckpointedOffsets, DirectoryName};
@@ -67,7 +68,7 @@ pub struct DataDirectory {
     /// Whether that time was new at the last look.
     just_changed: AtomicBool,
     /// The checkpoints that this process has written.
-    written: Mutex<SortedMap<OffsetCheckpointKind, SortedMap<TopicPartition, Offset>>>,
+    written: Mutex<BTreeMap<OffsetCheckpointKind, BTreeMap<TopicPartition, Offset>>>,
     names_sync: SharedSync,
 }
 
@@ -216,10 +217,7 @@ impl DataDirectory {
     ///
     /// # Errors
     /// If the file system fails.
-    pub fn checkpoint_absent(
-        &mut self,
-        absent: &SortedMap<String, Offset>,
-    ) -> Result<(), DataDirectoryError> {
+    pub fn checkpoint_absent(&mut self, absent: &BTreeMap<String, Offset>) -> Result<(), DataDirectoryError> {
         if absent.is_empty() {
             return Ok(());
         }
@@ -300,7 +298,7 @@ impl DataDirectory {
     pub(super) fn write_checkpoint(
         &self,
         kind: OffsetCheckpointKind,
-        offsets: SortedMap<TopicPartition, Offset>,
+        offsets: BTreeMap<TopicPartition, Offset>,
     ) -> Result<(), CheckpointError> {
         let (checkpoint, mut written) = (self.checkpoint(kind), self.written.lock());
         if written.get(&kind) == Some(&offsets) && checkpoint.exists() {
@@ -316,7 +314,7 @@ impl DataDirectory {
     pub(super) fn with_written<T>(
         &self,
         kind: OffsetCheckpointKind,
-        look: impl FnOnce(&SortedMap<TopicPartition, Offset>) -> T,
+        look: impl FnOnce(&BTreeMap<TopicPartition, Offset>) -> T,
     ) -> Option<T> {
         self.written.lock().get(&kind).map(look)
     }

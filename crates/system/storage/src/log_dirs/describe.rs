@@ -1,11 +1,12 @@
 //! The content of each data directory, for requests (DescribeLogDirs, KIP-113, KIP-827).
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use ::io::disk::VolumeSpace;
-use types::{SortedSet, TopicPartition};
+use types::TopicPartition;
 
 use super::{LogDirs, Move};
 use crate::Log;
@@ -49,7 +50,7 @@ impl LogDirs {
     }
 
     /// Like [`Self::describe`], but lists only the logs of the `asked` partitions; `None` stands for all partitions.
-    pub fn describe_with(&self, asked: Option<&SortedSet<TopicPartition>>) -> Vec<DescribedDirectory> {
+    pub fn describe_with(&self, asked: Option<&BTreeSet<TopicPartition>>) -> Vec<DescribedDirectory> {
         let describe = |(index, directory): (usize, &super::DataDirectory)| {
             let open = self.lock();
             let logs: Vec<_> = match asked {

@@ -1,9 +1,10 @@
 //! Finds the logs in the data directories.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{SortedSet, TopicPartition, Uuid};
+use types::{TopicPartition, Uuid};
 
 use super::{DataDirectoryError, DirectoryKind, DirectoryName, LogDirs, OpenLogs};
 use crate::checkpoint::PartitionMetadataFile;
@@ -109,7 +110,7 @@ impl LogDirs {
     }
 
     fn forget_all_but(&self, found: &[FoundLog]) {
-        let has_log: SortedSet<(usize, &TopicPartition)> = (found.iter())
+        let has_log: BTreeSet<(usize, &TopicPartition)> = (found.iter())
             .filter(|found| found.name.kind == DirectoryKind::Current)
             .map(|found| (found.directory, &found.name.partition))
             .collect();

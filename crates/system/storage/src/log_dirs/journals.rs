@@ -1,9 +1,10 @@
 //! Which data directories have a journal, and what it means for their logs.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use types::{Mutex, Offset, SortedMap, TopicPartition};
+use types::{Mutex, Offset, TopicPartition};
 
 use super::{DataDirectory, DataDirectoryError, DirectoryName, FoundLog, LogDirs};
 use crate::{Journal, LogError, journal};
@@ -17,7 +18,7 @@ pub(super) enum Journaling {
     Unset,
     On(Arc<Journal>),
     /// That of an earlier process, for the logs that have refused its replay: see [`crate::Replayed::refused`].
-    Kept(Mutex<SortedMap<String, String>>),
+    Kept(Mutex<BTreeMap<String, String>>),
 }
 
 /// Whether the logs of a data directory share their syncs.
@@ -36,7 +37,7 @@ pub enum JournalState {
 /// Replays the journal of a directory at a start, and tells the operator. Adds the segments that it has not found to `absent`.
 pub(super) fn replay(
     directory: &mut DataDirectory,
-    absent: &mut SortedMap<String, Offset>,
+    absent: &mut BTreeMap<String, Offset>,
 ) -> Result<Journaling, DataDirectoryError> {
     let (replayed, path) = (directory.replay_journal()?, directory.path().display());
     absent.extend(replayed.absent);

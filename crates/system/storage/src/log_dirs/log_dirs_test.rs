@@ -78,7 +78,7 @@ fn a_log_whose_topic_has_records_in_remote_storage_is_left_as_it_is() {
     let (partition, new) = (TopicPartition::new("t", 0), TopicPartition::new("t", 1));
     dirs.create(&partition, Uuid::from_halves(1, 2), config(), NOW_MS).expect("made");
     let starts = dirs.directories()[0].checkpoint(OffsetCheckpointKind::LogStart);
-    starts.write(&SortedMap::from([(partition.clone(), Offset(0))])).expect("as Kafka writes it");
+    starts.write(&BTreeMap::from([(partition.clone(), Offset(0))])).expect("as Kafka writes it");
     drop(dirs);
     disk.release_locks();
     let dirs = start(&Disk::Simulated(disk));
@@ -495,7 +495,7 @@ fn what_replaces_records_that_were_cut_off_is_neither_flushed_nor_compacted_afte
     (0..3).for_each(|_| append(&log));
     dirs.close(BrokerEpoch(5));
     let compacted = dirs.directories()[0].checkpoint(OffsetCheckpointKind::Cleaner);
-    compacted.write(&SortedMap::from([(partition.clone(), Offset(3))])).expect("written");
+    compacted.write(&BTreeMap::from([(partition.clone(), Offset(3))])).expect("written");
     drop((dirs, log));
     simulated.release_locks();
 

@@ -1,10 +1,11 @@
 //! Periodic work: flushes, checkpoints, retention.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use config::TopicConfig;
-use types::{Offset, SortedMap, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use super::{LogDirs, OpenLog, OpenLogs};
 use crate::checkpoint::{CheckpointError, OffsetCheckpointKind};
@@ -79,7 +80,7 @@ impl LogDirs {
     /// The first checkpoint that cannot be written; the others are written anyway.
     pub fn checkpoint_deletions(&self, partitions: &[TopicPartition]) -> Result<(), CheckpointError> {
         let _staying = self.while_nothing_switches();
-        let mut directories = SortedMap::<usize, Vec<_>>::new();
+        let mut directories = BTreeMap::<usize, Vec<_>>::new();
         for partition in partitions {
             if let Some(OpenLog { log, directory }) = self.lock().current.get(partition) {
                 directories.entry(*directory).or_default().push((partition.clone(), log.clone()));
@@ -109,7 +110,7 @@ impl LogDirs {
         {
             return Ok(());
         }
-        let Some(mut offsets) = self.directories[directory].with_written(kind, SortedMap::clone) else {
+        let Some(mut offsets) = self.directories[directory].with_written(kind, BTreeMap::clone) else {
             drop(checkpointing);
             return self.write_checkpoint(directory, kind);
         };

@@ -33,12 +33,13 @@ mod log_dirs_test;
 #[cfg(test)]
 mod moves_test;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard};
 
 use ::io::{Disk, Entropy};
-use types::{BrokerEpoch, Mutex, Offset, RwLock, SortedMap, SortedSet, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, Offset, RwLock, TopicPartition, Uuid};
 
 use crate::checkpoint::{MetaProperties, OffsetCheckpointKind};
 use crate::{Log, LogSettings, OpenFiles};
@@ -71,7 +72,7 @@ pub struct LogDirs {
     /// By directory.
     journals: Vec<Journaling>,
     /// See [`crate::Replayed::absent`].
-    absent_segments: SortedMap<String, Offset>,
+    absent_segments: BTreeMap<String, Offset>,
     /// The directory of the metadata log, if it may not contain partitions: locked, and otherwise not used.
     metadata_only: Option<DataDirectory>,
     /// The directory of the metadata log itself, if it must be monitored.
@@ -93,7 +94,7 @@ pub struct LogDirs {
 
 #[derive(Debug, Default)]
 struct OpenLogs {
-    current: SortedMap<TopicPartition, OpenLog>,
+    current: BTreeMap<TopicPartition, OpenLog>,
     /// By directory: the checkpointed offsets of logs that are not open.
     unopened: Vec<CheckpointedOffsets>,
     /// Logs without a partition whose directories could not be renamed.
@@ -101,23 +102,23 @@ struct OpenLogs {
     /// Logs of deleted topics, until their files may be removed.
     deleted: Vec<DeletedLog>,
     /// Partitions without a log that may still be in the checkpoints on disk.
-    stale_names: SortedSet<TopicPartition>,
+    stale_names: BTreeSet<TopicPartition>,
     /// Directories of logs that are being created, and those that a failed attempt could not remove.
-    half_made: SortedSet<PathBuf>,
+    half_made: BTreeSet<PathBuf>,
     /// Partitions whose logs are being created, and the data directory that each one gets.
-    being_made: SortedMap<TopicPartition, usize>,
+    being_made: BTreeMap<TopicPartition, usize>,
     /// Logs that are being copied to another data directory.
-    moves: SortedMap<TopicPartition, Arc<Move>>,
+    moves: BTreeMap<TopicPartition, Arc<Move>>,
     /// Copies of logs that are not removed, because of a failure.
     kept: Vec<(TopicPartition, PathBuf)>,
     /// The data directories that were asked for, of partitions without a log.
-    preferred: SortedMap<TopicPartition, usize>,
+    preferred: BTreeMap<TopicPartition, usize>,
     /// Data directories that get no new logs.
-    cordoned: SortedSet<usize>,
+    cordoned: BTreeSet<usize>,
     /// Data directories that have failed since the start, and why.
-    offline: SortedMap<usize, String>,
+    offline: BTreeMap<usize, String>,
     /// Checkpoints that a directory has refused one time after the other.
-    refusals: SortedMap<(usize, OffsetCheckpointKind), Refusals>,
+    refusals: BTreeMap<(usize, OffsetCheckpointKind), Refusals>,
     /// What was found missing.
     findings: Vec<LogFinding>,
 }
@@ -156,9 +157,9 @@ impl LogDirs {
         settings: LogSettings,
         mut directories: Vec<DataDirectory>,
     ) -> Result<Self, DataDirectoryError> {
-        let mut offline = SortedMap::new();
+        let mut offline = BTreeMap::new();
         let mut states: Vec<DirectoryState> = Vec::with_capacity(directories.len());
-        let (count, mut absent_segments) = (directories.len(), SortedMap::new());
+        let (count, mut absent_segments) = (directories.len(), BTreeMap::new());
         let mut journals = Vec::from_iter((0..count).map(|_| Journaling::Off));
         for (index, directory) in directories.iter_mut().enumerate() {
             match journals::replay(directory, &mut absent_segments)

@@ -1,12 +1,13 @@
 //! Which records a cleaning keeps and removes, case by case.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ::io::Disk;
 use config::CleanupPolicy;
 use record::control_batch::{self, MarkerOwner};
 use record::{BatchBuilder, BatchOptions, Batches, Codec, Compression, ControlRecordType, Limits};
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::fixture::*;
 use crate::cleaner::{CleanError, Cleaned, CleanerSettings, Progress};
@@ -695,7 +696,7 @@ fn stop_after(left: u64, of_syncs: bool, is_power_cut: bool) {
     log.roll(NOW_MS).expect("rolled");
     plain(&log, &[("d", Some("1"))]);
     log.flush().expect("flushed");
-    let last = |log: &Log| -> SortedMap<String, Seen> {
+    let last = |log: &Log| -> BTreeMap<String, Seen> {
         seen(log, ReadUpTo::LastStable).into_iter().map(|record| (record.1.clone(), record)).collect()
     };
     let before = last(&log);

@@ -1,12 +1,13 @@
 //! Random runs of a compacted log: transactions, tombstones, cleanings, and crashes in between.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ::io::disk::SimulatedDisk;
 use ::io::{Disk, Entropy};
 use proptest::prelude::*;
 use record::{BatchOptions, Codec, Compression, ControlRecordType};
-use types::{Offset, SortedMap};
+use types::Offset;
 
 use super::cleaning::{Seen, clean_at, compacted, end, put, seen, transactional};
 use super::fixture::*;
@@ -69,11 +70,11 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 #[derive(Default)]
 struct Model {
     /// By offset, including aborted ones.
-    records: SortedMap<i64, Seen>,
+    records: BTreeMap<i64, Seen>,
     /// By producer: the offsets of its open transaction.
-    open: SortedMap<i64, Vec<i64>>,
+    open: BTreeMap<i64, Vec<i64>>,
     aborted: Vec<i64>,
-    sequences: SortedMap<i64, i32>,
+    sequences: BTreeMap<i64, i32>,
     /// The end of the offsets that a cleaning may have changed.
     cleaned_to: i64,
     values: u64,
@@ -82,7 +83,7 @@ struct Model {
 
 impl Model {
     /// The last decided record of each key, below the first open transaction.
-    fn last(&self, end: i64) -> SortedMap<&str, &Seen> {
+    fn last(&self, end: i64) -> BTreeMap<&str, &Seen> {
         let decided = self.records.range(..end).filter(|(offset, _)| !self.aborted.contains(offset));
         decided.map(|(_, record)| (record.1.as_str(), record)).collect()
     }
@@ -95,7 +96,7 @@ impl Model {
         let ongoing = ongoing.iter().filter_map(|producer| {
             Some((producer.producer_id.0, producer.current_transaction_first_offset?.0))
         });
-        let ongoing: SortedMap<i64, i64> = ongoing.collect();
+        let ongoing: BTreeMap<i64, i64> = ongoing.collect();
         let open = ongoing.into_iter().map(|(producer, first)| {
             let offsets = self.by_producer(producer).filter(|offset| *offset >= first).collect();
             (producer, offsets)
@@ -119,7 +120,7 @@ impl Model {
     }
 }
 
-fn sequences_of(log: &Log) -> SortedMap<i64, i32> {
+fn sequences_of(log: &Log) -> BTreeMap<i64, i32> {
     log.producers().iter().map(|producer| (producer.producer_id.0, producer.last_sequence() + 1)).collect()
 }
 
@@ -133,7 +134,7 @@ fn check(log: &Log, model: &Model) {
     assert_eq!(offsets, untouched, "above what was cleaned all is there");
     let committed = seen(log, ReadUpTo::LastStable);
     assert!(!committed.iter().any(|record| model.aborted.contains(&record.0)), "no aborted record is seen");
-    let last: SortedMap<&str, &Seen> = committed.iter().map(|record| (record.1.as_str(), record)).collect();
+    let last: BTreeMap<&str, &Seen> = committed.iter().map(|record| (record.1.as_str(), record)).collect();
     let expected = model.last(log.last_stable_offset().0);
     for (key, record) in &expected {
         match last.get(key) {

@@ -1,10 +1,12 @@
 //! Random runs of a log on a disk that loses unsynced data.
 
+use std::collections::BTreeMap;
+
 use ::io::disk::SimulatedDisk;
 use ::io::{Disk, Entropy};
 use proptest::prelude::*;
 use record::{BatchOptions, Batches, Compression, Limits};
-use types::{LeaderEpoch, Offset, SortedMap};
+use types::{LeaderEpoch, Offset};
 
 use super::fixture::*;
 use crate::{AppendContext, Log};
@@ -66,13 +68,13 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 /// The expected content of the log; the timestamps distinguish the appends.
 struct Model {
     /// Timestamp of each record by offset.
-    records: SortedMap<i64, i64>,
+    records: BTreeMap<i64, i64>,
     end: i64,
     start: i64,
     /// Recovery point as checkpointed.
     recovery_point: i64,
     epoch: i32,
-    sequences: SortedMap<i64, i32>,
+    sequences: BTreeMap<i64, i32>,
     clock_ms: i64,
 }
 
@@ -84,8 +86,8 @@ impl Model {
     }
 }
 
-fn contents_of(log: &Log) -> SortedMap<i64, i64> {
-    let mut found = SortedMap::new();
+fn contents_of(log: &Log) -> BTreeMap<i64, i64> {
+    let mut found = BTreeMap::new();
     let mut next = log.log_start_offset().0;
     while let Some(region) = read_from(log, next).expect("in range").region {
         for batch in Batches::new(region.read().expect("read")) {
@@ -121,12 +123,12 @@ fn live(disk: &SimulatedDisk, steps: &[Step]) {
         config.retention_ms = -1;
     });
     let mut model = Model {
-        records: SortedMap::new(),
+        records: BTreeMap::new(),
         end: 0,
         start: 0,
         recovery_point: 0,
         epoch: 0,
-        sequences: SortedMap::new(),
+        sequences: BTreeMap::new(),
         clock_ms: NOW_MS,
     };
     let mut log = place.open();
@@ -252,7 +254,7 @@ fn live(disk: &SimulatedDisk, steps: &[Step]) {
 }
 
 /// The next sequence of each producer.
-fn sequences_of(log: &Log) -> SortedMap<i64, i32> {
+fn sequences_of(log: &Log) -> BTreeMap<i64, i32> {
     log.producers().iter().map(|producer| (producer.producer_id.0, producer.last_sequence() + 1)).collect()
 }
 

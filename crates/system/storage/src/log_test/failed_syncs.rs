@@ -1,19 +1,20 @@
 //! Opening a log after a sync has failed.
 
+use std::collections::BTreeSet;
 use std::io::IoSlice;
 use std::path::Path;
 use std::sync::Arc;
 
 use io::disk::OpenMode;
 use record::BatchOptions;
-use types::{Offset, SortedSet};
+use types::Offset;
 
 use super::cleaning::{clean, compacted, plain};
 use super::fixture::*;
 use crate::future_log::FutureLog;
 use crate::{Log, OpenOptions};
 
-fn markers(place: &Place) -> SortedSet<String> {
+fn markers(place: &Place) -> BTreeSet<String> {
     let entries = place.disk.read_directory(&place.path).expect("listed");
     entries.into_iter().map(|entry| entry.name).filter(|name| name.ends_with(".unsynced")).collect()
 }
@@ -183,7 +184,7 @@ fn only_empty_entries_of_a_file_of_the_log_are_markers() {
 #[test]
 fn each_file_of_a_flush_gets_a_marker_also_after_a_restart() {
     for restarts in [false, true] {
-        let mut marked = SortedSet::new();
+        let mut marked = BTreeSet::new();
         for syncs in 0.. {
             let place = simulated();
             let mut log = place.open();

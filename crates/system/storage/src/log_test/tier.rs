@@ -87,7 +87,7 @@ fn a_replica_that_skips_the_tier_does_so_wholly_or_not_at_all() {
         (LeaderEpoch(2), Offset(30)),
     ]);
     let start = TierStart { log_start: Offset(0), local_start: Offset(20), epochs, producers: Vec::new() };
-    let mut outcomes = types::SortedSet::new();
+    let mut outcomes = std::collections::BTreeSet::new();
     for (syncs, seed) in (0..12).flat_map(|syncs| (0..8).map(move |seed| (syncs, seed))) {
         let disk = SimulatedDisk::default();
         let mut place = Place::on(Disk::Simulated(disk.clone()));

@@ -1,6 +1,8 @@
 //! Cleans up files of an interrupted deletion, compaction or split.
 
-use types::{ColdSort, Offset, SortedSet};
+use std::collections::BTreeSet;
+
+use types::Offset;
 
 use crate::LogError;
 use crate::files::{CLEANED, DELETED, FileKind, FileName, LogDirectory, SWAP};
@@ -11,7 +13,7 @@ use crate::segment::scan::{HeaderScan, ScannedFile, WALK_BYTES};
 /// A `.cleaned` file is unfinished; `.swap` files at or above the first of them may belong to the same unfinished split
 /// and are removed, too (KAFKA-6264). The other `.swap` files are complete: the files that they replace are removed,
 /// then they are renamed. Returns the segments that were being deleted, some of whose files may not be marked yet.
-pub(super) fn tidy(directory: &LogDirectory) -> Result<SortedSet<Offset>, LogError> {
+pub(super) fn tidy(directory: &LogDirectory) -> Result<BTreeSet<Offset>, LogError> {
     let names = names(directory)?;
     let deleted = names.iter().filter(|file| file.mark == DELETED).map(|file| file.base_offset).collect();
     let first_cleaned = names.iter().filter(|file| file.mark == CLEANED).map(|file| file.base_offset).min();
@@ -65,7 +67,7 @@ fn remove(directory: &LogDirectory, file: &FileName) -> Result<(), LogError> {
 pub(crate) fn end_of_copy(directory: &LogDirectory) -> Result<Option<Offset>, LogError> {
     let mut files = names(directory)?;
     files.retain(|file| file.kind == FileKind::Log && file.mark != DELETED);
-    files.cold_sort_by_key(|file| file.base_offset);
+    files.sort_by_key(|file| file.base_offset);
     for file in files.iter().rev() {
         let end = next_offset(directory, file)?;
         if end > file.base_offset {

@@ -10,6 +10,7 @@ mod producers;
 mod recovery;
 mod segments;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -18,7 +19,7 @@ use ::io::{Disk, Entropy};
 use arc_swap::ArcSwap;
 use config::TopicConfig;
 use replication::{LeaderEpochs, ProducerState};
-use types::{Mutex, Offset, RwLock, SortedSet};
+use types::{Mutex, Offset, RwLock};
 
 use crate::checkpoint::LeaderEpochCheckpoint;
 use crate::cleaner::CleanerMarks;
@@ -196,7 +197,7 @@ impl Log {
             // The next flush writes them: otherwise, a start after a crash would wait for one file per log.
             state.unwritten_epochs_from = Some(recovery_point);
         }
-        let bases: SortedSet<Offset> = segments.iter().map(|segment| segment.base_offset).collect();
+        let bases: BTreeSet<Offset> = segments.iter().map(|segment| segment.base_offset).collect();
         state.snapshots.remove_strays(&bases, 1)?;
         if options.had_clean_shutdown && state.snapshots.latest().is_none() {
             producers::assume_none(&mut state, &segments, end)?;

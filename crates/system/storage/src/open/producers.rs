@@ -1,10 +1,11 @@
 //! Restores the producers' state from the newest snapshot and the batches after it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use replication::ProducerState;
 use replication::producer_state::{AppendOrigin, AppendRules};
-use types::{LeaderEpoch, Offset, SortedSet};
+use types::{LeaderEpoch, Offset};
 
 use crate::append::producer_batch;
 use crate::index::AbortedTransaction;
@@ -55,7 +56,7 @@ pub(crate) fn load_producers(
     let knew_none = state.producers.is_empty() && state.producers.end_offset() > end;
     load_snapshot(state, segments, end, now_ms, expiration_ms)?;
     if !knew_none {
-        let snapshot_at: SortedSet<Offset> =
+        let snapshot_at: BTreeSet<Offset> =
             segments.iter().rev().take(2).map(|segment| segment.base_offset).chain([end]).collect();
         replay_segments(state, segments, end, |base_offset| snapshot_at.contains(&base_offset))?;
     }

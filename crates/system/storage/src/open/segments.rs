@@ -1,9 +1,10 @@
 //! Finds the segments in a directory, and opens them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ::io::disk::OpenMode;
-use types::{Offset, SortedMap, SortedSet};
+use types::Offset;
 
 use super::OpenOptions;
 use super::marked_files::Marker;
@@ -15,15 +16,15 @@ use crate::segment::Segment;
 /// The files of a log by kind.
 #[derive(Debug, Default)]
 pub(super) struct Files {
-    pub(super) segments: SortedMap<Offset, SortedSet<FileKind>>,
-    pub(super) snapshots: SortedSet<Offset>,
+    pub(super) segments: BTreeMap<Offset, BTreeSet<FileKind>>,
+    pub(super) snapshots: BTreeSet<Offset>,
     /// The base offsets of segments whose batches are missing without a deletion.
-    pub(super) without_batches: SortedSet<Offset>,
+    pub(super) without_batches: BTreeSet<Offset>,
     pub(super) failed_syncs: Vec<Marker>,
 }
 
 /// Lists the files; indexes without their batches are removed.
-pub(super) fn list(directory: &LogDirectory, being_deleted: &SortedSet<Offset>) -> Result<Files, LogError> {
+pub(super) fn list(directory: &LogDirectory, being_deleted: &BTreeSet<Offset>) -> Result<Files, LogError> {
     let path = directory.path();
     let entries = directory.disk.read_directory(&path).map_err(LogError::io(&*path))?;
     let mut files =

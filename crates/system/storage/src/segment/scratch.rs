@@ -1,19 +1,20 @@
 //! The *scratch file* of a segment with pointers: a sparse file without a name, which has the batches that consumers get. Each batch has the
 //! position that it would have in a segment without pointers, so the file can be filled in any order. It is never synced.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use ::io::FileRegion;
 use ::io::disk::DiskFile;
-use types::{Mutex, Offset, SortedMap, SortedSet};
+use types::{Mutex, Offset};
 
 #[derive(Debug)]
 pub(crate) struct Scratch {
     pub(crate) file: DiskFile,
     /// The filled ranges by their first positions. Adjacent ranges are merged.
-    runs: Mutex<SortedMap<u64, RunEnd>>,
+    runs: Mutex<BTreeMap<u64, RunEnd>>,
     /// The positions of lost batches. Each has a header without records, and then a hole.
-    pub(crate) skipped: Mutex<SortedSet<u64>>,
+    pub(crate) skipped: Mutex<BTreeSet<u64>>,
 }
 
 /// Where a filled range ends.

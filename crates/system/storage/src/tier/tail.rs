@@ -6,7 +6,7 @@ use bytes::Bytes;
 use record::control_batch::{MarkerOwner, end_transaction};
 use record::{ControlRecordType, RecordBatch};
 use replication::{LeaderEpochs, ProducerState};
-use types::{ColdSort, LeaderEpoch, Offset};
+use types::{LeaderEpoch, Offset};
 
 use super::closed::SegmentIndexes;
 use super::rewritten::Indexer;
@@ -93,7 +93,7 @@ impl TailBuilder {
     pub fn abort_transactions(&mut self, epoch: LeaderEpoch, now_ms: i64) -> Option<()> {
         let mut open: Vec<_> =
             self.producers.producers().filter(|it| is_in_transaction(it)).cloned().collect();
-        open.cold_sort_by_key(|it| it.current_transaction_first_offset);
+        open.sort_by_key(|it| it.current_transaction_first_offset);
         for ProducerEntry { producer_id, producer_epoch, coordinator_epoch, .. } in open {
             let owner =
                 MarkerOwner { producer_id, producer_epoch, coordinator_epoch: coordinator_epoch.max(0) };

@@ -1,12 +1,13 @@
 //! Reading `golden_logs.gz`; `GoldenLogs.java` explains its lines.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 
 use bytes::Bytes;
 use config::{CleanupPolicy, TopicConfig};
 use flate2::read::GzDecoder;
 use storage::AppendOrigin;
-use types::{Offset, SortedMap};
+use types::Offset;
 
 const ARCHIVE: &[u8] = include_bytes!("../../testdata/golden_logs.gz");
 
@@ -26,7 +27,7 @@ pub struct Scenario {
     pub name: String,
     pub config: TopicConfig,
     pub appends: Vec<Append>,
-    files: SortedMap<(State, String), Vec<u8>>,
+    files: BTreeMap<(State, String), Vec<u8>>,
     pub watermark: Offset,
     /// Start, last stable offset, end.
     pub ends: (Offset, Offset, Offset),
@@ -96,7 +97,7 @@ fn scenario(fields: &[&str]) -> Scenario {
         name: fields[1].to_owned(),
         config,
         appends: Vec::new(),
-        files: SortedMap::new(),
+        files: BTreeMap::new(),
         watermark: Offset(0),
         ends: (Offset(0), Offset(0), Offset(0)),
         epochs: Vec::new(),

@@ -1,5 +1,6 @@
 //! Damaged directories: opening never panics, and all readable records are the written ones.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -7,7 +8,7 @@ use io::disk::{OpenMode, SimulatedDisk};
 use io::{Disk, Entropy};
 use proptest::prelude::*;
 use storage::{Log, LogError, OpenOptions, ReadRequest, ReadUpTo};
-use types::{Offset, SortedSet};
+use types::Offset;
 
 use crate::archive::{self, Scenario, State};
 
@@ -105,7 +106,7 @@ fn batches(log: &Log) -> Vec<bytes::Bytes> {
 }
 
 /// The batches of the undamaged log.
-fn written(scenario: &Scenario) -> SortedSet<bytes::Bytes> {
+fn written(scenario: &Scenario) -> BTreeSet<bytes::Bytes> {
     let logs = scenario.files(State::Killed).filter(|(name, _)| name.ends_with(".log"));
     logs.flat_map(|(_, content)| record::Batches::new(content.clone().into()))
         .map(|batch| batch.expect("undamaged").bytes().clone())
@@ -124,7 +125,7 @@ proptest! {
             Ok(log) => {
                 let written = written(scenario);
                 let covered = |batch: &bytes::Bytes| if batch[16] == 2 { batch.slice(16..) } else { batch.slice(12..) };
-                let written: SortedSet<_> = written.iter().map(covered).collect();
+                let written: BTreeSet<_> = written.iter().map(covered).collect();
                 for batch in batches(&log) {
                     prop_assert!(written.contains(&covered(&batch)), "a batch that nobody wrote");
                 }

@@ -1,10 +1,11 @@
 //! The consumers' protocol for members of a group: subscriptions, and the assignor `range`.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use protocol::records::consumer_protocol_assignment::{ConsumerProtocolAssignment, TopicPartition};
 use protocol::records::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use protocol::{Reader, Writer};
-use types::{SortedMap, SortedSet};
 
 use crate::groups::Share;
 
@@ -12,7 +13,7 @@ use crate::groups::Share;
 const VERSION: i16 = 0;
 
 /// The metadata of a member with these topics.
-pub(super) fn subscription(topics: &SortedSet<String>) -> Bytes {
+pub(super) fn subscription(topics: &BTreeSet<String>) -> Bytes {
     let topics = topics.iter().cloned().collect();
     let subscription = ConsumerProtocolSubscription { topics, ..Default::default() };
     let mut writer = Writer::new();
@@ -24,11 +25,11 @@ pub(super) fn subscription(topics: &SortedSet<String>) -> Bytes {
 /// Assigns the partitions of each topic in ranges to its subscribers. `members` are ids and metadata; `partitions`
 /// returns the number for a topic.
 pub(super) fn range(
-    members: &SortedMap<String, Bytes>,
-    partitions: &SortedMap<String, usize>,
-) -> SortedMap<String, Bytes> {
-    let mut shares: SortedMap<&String, Share> = members.keys().map(|member| (member, Share::new())).collect();
-    let read_by: SortedMap<&String, SortedSet<String>> =
+    members: &BTreeMap<String, Bytes>,
+    partitions: &BTreeMap<String, usize>,
+) -> BTreeMap<String, Bytes> {
+    let mut shares: BTreeMap<&String, Share> = members.keys().map(|member| (member, Share::new())).collect();
+    let read_by: BTreeMap<&String, BTreeSet<String>> =
         members.iter().map(|(member, metadata)| (member, topics(metadata))).collect();
     for (topic, count) in partitions {
         let readers: Vec<&String> =
@@ -41,14 +42,14 @@ pub(super) fn range(
     shares.into_iter().map(|(member, share)| (member.clone(), assignment(&share))).collect()
 }
 
-fn topics(metadata: &Bytes) -> SortedSet<String> {
+fn topics(metadata: &Bytes) -> BTreeSet<String> {
     let mut reader = Reader::new(metadata.clone());
     let read = reader.i16().and_then(|_| ConsumerProtocolSubscription::decode(&mut reader, VERSION));
     read.map(|subscription| subscription.topics.into_iter().collect()).unwrap_or_default()
 }
 
 fn assignment(share: &Share) -> Bytes {
-    let mut topics: SortedMap<&String, Vec<i32>> = SortedMap::new();
+    let mut topics: BTreeMap<&String, Vec<i32>> = BTreeMap::new();
     for (topic, index) in share {
         topics.entry(topic).or_default().push(*index);
     }

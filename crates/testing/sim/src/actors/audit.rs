@@ -1,12 +1,13 @@
 //! The audit after a start: all earlier promises must be kept.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use io::Entropy;
 use protocol::messages::fetch_request::FetchRequest;
 use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use super::reading::{fetch_request, log_start, records_from};
 use crate::history::{DiskState, TopicState};
@@ -61,7 +62,7 @@ async fn audit_all(simulation: &Rc<Simulation>, connection: &mut Connection) -> 
 /// Checks that created topics exist, with their ids and partitions, and deleted ones do not.
 fn audit_topics(simulation: &Simulation, found: &[MetadataResponseTopic]) -> Result<(), Violation> {
     let mut history = simulation.history.borrow_mut();
-    let found: SortedMap<Uuid, &MetadataResponseTopic> =
+    let found: BTreeMap<Uuid, &MetadataResponseTopic> =
         found.iter().map(|topic| (topic.topic_id, topic)).collect();
     for (id, topic) in &found {
         let name = topic.name.clone().unwrap_or_default();

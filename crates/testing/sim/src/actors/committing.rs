@@ -1,5 +1,6 @@
 //! OffsetCommit and OffsetFetch for all committing clients: creates requests, and checks responses against the history.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use protocol::messages::offset_commit_request::{
@@ -10,7 +11,7 @@ use protocol::messages::offset_fetch_request::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
 };
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use types::{ErrorCode, SortedMap, Uuid};
+use types::{ErrorCode, Uuid};
 
 use crate::groups::{CommitId, Place};
 use crate::invariants::Violation;
@@ -69,7 +70,7 @@ pub(super) async fn commit(
 ) -> Result<ErrorCode, Lost> {
     let Some((first, _)) = offsets.first() else { return Ok(ErrorCode::None) };
     let version = connection.version_from(&OffsetCommitRequest::default(), committer.least_version);
-    let begun: SortedMap<i32, CommitId> = {
+    let begun: BTreeMap<i32, CommitId> = {
         let mut history = simulation.history.borrow_mut();
         let mut begins = |place, offset| history.commit_begins(place, offset, version < BY_ID);
         offsets.iter().map(|(place, offset)| (place.partition, begins(place, *offset))).collect()
@@ -102,10 +103,10 @@ fn take_commit(
     simulation: &Simulation,
     who: &str,
     first: &Place,
-    begun: &SortedMap<i32, CommitId>,
+    begun: &BTreeMap<i32, CommitId>,
     response: &OffsetCommitResponse,
 ) -> ErrorCode {
-    let told: SortedMap<i32, i16> = (response.topics.iter())
+    let told: BTreeMap<i32, i16> = (response.topics.iter())
         .flat_map(|topic| &topic.partitions)
         .map(|partition| (partition.partition_index, partition.error_code))
         .collect();
@@ -157,7 +158,7 @@ pub(super) async fn committed(
     connection: &mut Connection,
     group: &str,
     places: &[Place],
-) -> Result<Option<SortedMap<Place, i64>>, Lost> {
+) -> Result<Option<BTreeMap<Place, i64>>, Lost> {
     let wants_all = connection.draw(4) == 0;
     let least = if wants_all { FETCH_ALL } else { 1 };
     let version = connection.version_from(&OffsetFetchRequest::default(), least);
@@ -175,7 +176,7 @@ pub(super) async fn committed(
 }
 
 fn request(group: &str, places: &[Place], wants_all: bool, version: i16) -> OffsetFetchRequest {
-    let mut topics: SortedMap<Uuid, OffsetFetchRequestTopics> = SortedMap::new();
+    let mut topics: BTreeMap<Uuid, OffsetFetchRequestTopics> = BTreeMap::new();
     for place in places {
         let topic = topics.entry(place.topic).or_insert_with(|| OffsetFetchRequestTopics {
             name: place.name.clone(),
@@ -207,8 +208,8 @@ fn request(group: &str, places: &[Place], wants_all: bool, version: i16) -> Offs
 type Named = (String, Uuid, i32);
 
 /// Offsets and metadata from the response; or its error.
-fn told(response: &OffsetFetchResponse, version: i16) -> Result<SortedMap<Named, (i64, String)>, i16> {
-    let mut told = SortedMap::new();
+fn told(response: &OffsetFetchResponse, version: i16) -> Result<BTreeMap<Named, (i64, String)>, i16> {
+    let mut told = BTreeMap::new();
     let mut worst = response.error_code;
     let mut take = |topic: &str, id: Uuid, index: i32, offset: i64, metadata: &Option<String>, error: i16| {
         worst = if worst == 0 { error } else { worst };
@@ -237,10 +238,10 @@ fn hold(
     simulation: &Simulation,
     places: &[Place],
     since: u64,
-    told: &SortedMap<Named, (i64, String)>,
+    told: &BTreeMap<Named, (i64, String)>,
     version: i16,
-) -> SortedMap<Place, i64> {
-    let mut found = SortedMap::new();
+) -> BTreeMap<Place, i64> {
+    let mut found = BTreeMap::new();
     for place in places {
         let mut history = simulation.history.borrow_mut();
         // Its offsets may have been deleted, and its name may belong to another topic.

@@ -1,10 +1,11 @@
 //! A consumer: continuously reads a topic, with a fetch session or without (KIP-227).
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use io::Entropy;
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
-use types::{ErrorCode, SortedMap, SortedSet, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::Actor;
 use super::reading::{fetch_request, log_start, records_from};
@@ -24,7 +25,7 @@ pub(super) struct Consumer {
 struct Reading {
     topic: Uuid,
     name: String,
-    positions: SortedMap<i32, i64>,
+    positions: BTreeMap<i32, i64>,
     version: i16,
     isolation_level: i8,
     /// Whether it uses a session.
@@ -32,10 +33,10 @@ struct Reading {
     /// Its id and its next epoch.
     session: Option<(i32, i32)>,
     /// High watermark and log start of each partition from the last response on the connection with this number.
-    told: SortedMap<i32, (i64, i64)>,
+    told: BTreeMap<i32, (i64, i64)>,
     connection: u64,
     /// Partitions to be read from their log's start again.
-    is_out_of_range: SortedSet<i32>,
+    is_out_of_range: BTreeSet<i32>,
 }
 
 impl Consumer {
@@ -57,7 +58,7 @@ impl Consumer {
             isolation_level: self.entropy.below(2) as i8,
             wants_session: version >= 7 && self.entropy.below(2) == 0,
             session: None,
-            told: SortedMap::new(),
+            told: BTreeMap::new(),
             connection: 0,
             // There is no other known start.
             is_out_of_range: (0..partitions as i32).collect(),

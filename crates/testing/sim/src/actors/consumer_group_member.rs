@@ -2,6 +2,7 @@
 //! heartbeats, takes over its assignment, reads it and commits; sometimes it leaves, restarts without leaving, is
 //! silent for longer than its session, or changes its subscription.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use io::Entropy;
 use protocol::messages::consumer_group_heartbeat_request::{ConsumerGroupHeartbeatRequest, TopicPartitions};
 use protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use tokio::time::sleep;
-use types::{ErrorCode, SortedMap, SortedSet, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::Actor;
 use super::committing::{Committer, commit};
@@ -56,7 +57,7 @@ pub(super) struct ConsumerGroupMember {
 /// Its subscription.
 #[derive(Clone, Debug, Default)]
 struct Subscription {
-    names: SortedSet<String>,
+    names: BTreeSet<String>,
     is_pattern: bool,
 }
 
@@ -320,7 +321,7 @@ impl ConsumerGroupMember {
 
 /// In the format of a heartbeat.
 fn by_topic(partitions: &Partitions) -> Vec<TopicPartitions> {
-    let mut topics: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
+    let mut topics: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
     for (topic, index) in partitions {
         topics.entry(*topic).or_default().push(*index);
     }

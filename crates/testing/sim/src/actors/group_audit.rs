@@ -1,5 +1,6 @@
 //! The audit of groups: their committed offsets after a start, and finally whether they become stable.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use protocol::messages::consumer_group_describe_response::{ConsumerGroupDescribe
 use protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use tokio::time::sleep;
-use types::{SortedSet, Uuid};
+use types::Uuid;
 
 use super::committing::committed;
 use crate::groups::{Partitions, Place};
@@ -146,7 +147,7 @@ async fn is_stable(
     let version = connection.version::<DescribeGroupsRequest>();
     let response = connection.call(&request, version).await?;
     let history = simulation.history.borrow();
-    let generations: SortedSet<Option<&i32>> =
+    let generations: BTreeSet<Option<&i32>> =
         members.iter().map(|member| history.groups.steady.get(*member)).collect();
     let is_one_generation = generations.len() == 1 && !generations.contains(&None);
     Ok(is_one_generation
@@ -182,8 +183,7 @@ fn knows_what_it_has(history: &History, member: &Member) -> bool {
 
 /// Every partition of a topic with subscribers has exactly one member.
 fn has_all_that_is_named(history: &History, members: &[Member]) -> bool {
-    let named: SortedSet<&String> =
-        members.iter().flat_map(|member| &member.subscribed_topic_names).collect();
+    let named: BTreeSet<&String> = members.iter().flat_map(|member| &member.subscribed_topic_names).collect();
     let present = history.present().into_iter().filter(|(_, name, _)| named.contains(name));
     let mut wanted = present.flat_map(|(id, _, count)| (0..count as i32).map(move |index| (id, index)));
     let all: Vec<(Uuid, i32)> = members.iter().flat_map(assigned).collect();
@@ -200,15 +200,15 @@ fn reliable(simulation: &Rc<Simulation>) -> Connection {
     Connection::reliable(simulation, "group-audit", Entropy::from_seed(simulation.entropy.next_u64()))
 }
 
-fn classic_groups(simulation: &Simulation) -> SortedSet<String> {
+fn classic_groups(simulation: &Simulation) -> BTreeSet<String> {
     simulation.plan.members.iter().map(|member| member.group.clone()).collect()
 }
 
-fn consumer_groups(simulation: &Simulation) -> SortedSet<String> {
+fn consumer_groups(simulation: &Simulation) -> BTreeSet<String> {
     simulation.plan.consumer_members.iter().map(|member| member.group.clone()).collect()
 }
 
-fn groups(simulation: &Simulation) -> SortedSet<String> {
+fn groups(simulation: &Simulation) -> BTreeSet<String> {
     let simple = (0..simulation.plan.simple_committers).map(|index| format!("s{index}"));
     simple.chain(classic_groups(simulation)).chain(consumer_groups(simulation)).collect()
 }

@@ -2,6 +2,7 @@
 //! partitions, commits and sends heartbeats; sometimes it leaves, restarts without leaving, or is silent for longer
 //! than its session.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use protocol::messages::join_group_response::JoinGroupResponse;
 use protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
 use tokio::time::sleep;
-use types::{ErrorCode, SortedMap, SortedSet};
+use types::ErrorCode;
 
 use super::Actor;
 use super::assigning::{range, share, subscription};
@@ -53,7 +54,7 @@ pub(super) struct GroupMember {
 enum Stage {
     Join,
     /// With its assignment, if it is the leader.
-    Sync(SortedMap<String, Bytes>),
+    Sync(BTreeMap<String, Bytes>),
     Work,
 }
 
@@ -126,7 +127,7 @@ impl GroupMember {
 
     async fn join(&mut self) -> Result<(), Lost> {
         let present = self.simulation.history.borrow().present();
-        let topics: SortedSet<String> =
+        let topics: BTreeSet<String> =
             present.into_iter().map(|(_, name, _)| name).filter(|_| self.draw(4) > 0).collect();
         let request = JoinGroupRequest {
             group_id: self.plan.group.clone(),
@@ -171,9 +172,9 @@ impl GroupMember {
     }
 
     /// Assigns if it is the leader and must not skip the assignment (KIP-814).
-    fn assign(&self, joined: &JoinGroupResponse) -> SortedMap<String, Bytes> {
+    fn assign(&self, joined: &JoinGroupResponse) -> BTreeMap<String, Bytes> {
         if joined.leader != joined.member_id || joined.skip_assignment {
-            return SortedMap::new();
+            return BTreeMap::new();
         }
         let members = joined.members.iter().map(|it| (it.member_id.clone(), it.metadata.clone())).collect();
         let present = self.simulation.history.borrow().present();
@@ -181,7 +182,7 @@ impl GroupMember {
         range(&members, &partitions)
     }
 
-    async fn sync(&mut self, shares: SortedMap<String, Bytes>) -> Result<(), Lost> {
+    async fn sync(&mut self, shares: BTreeMap<String, Bytes>) -> Result<(), Lost> {
         let group = self.plan.group.clone();
         self.simulation.history.borrow_mut().groups.generations.handed_in(
             &group,

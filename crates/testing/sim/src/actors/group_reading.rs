@@ -1,10 +1,11 @@
 //! Reads the partitions of a group's member, starting at the committed offsets.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use io::Entropy;
 use protocol::messages::fetch_request::FetchRequest;
-use types::{ErrorCode, SortedMap, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::committing::committed;
 use super::reading::{fetch_request, log_start, records_from};
@@ -15,12 +16,12 @@ use crate::wire::{Connection, Lost};
 
 /// Partitions of a member, and its position in each; `None` if the start is unknown.
 #[derive(Debug, Default)]
-pub(super) struct Owned(SortedMap<Place, Option<i64>>);
+pub(super) struct Owned(BTreeMap<Place, Option<i64>>);
 
 impl Owned {
     /// Sets the owned partitions to the assignment, as far as the topics exist. Positions of earlier ones are kept.
     pub(super) fn become_share(&mut self, history: &History, group: &str, share: &Share) {
-        let ids: SortedMap<String, Uuid> =
+        let ids: BTreeMap<String, Uuid> =
             history.present().into_iter().map(|(id, name, _)| (name, id)).collect();
         let places = share.iter().filter_map(|(name, partition)| {
             let topic = *ids.get(name)?;
@@ -31,7 +32,7 @@ impl Owned {
 
     /// [`Owned::become_share`] for topics by id.
     pub(super) fn become_topics(&mut self, history: &History, group: &str, partitions: &Partitions) {
-        let names: SortedMap<Uuid, String> =
+        let names: BTreeMap<Uuid, String> =
             history.present().into_iter().map(|(id, name, _)| (id, name)).collect();
         let places = partitions.iter().filter_map(|(topic, partition)| {
             let name = names.get(topic)?.clone();
@@ -96,7 +97,7 @@ pub(super) async fn read(
     let version = connection.version::<FetchRequest>();
     let response = connection.call(&request, version).await?;
     let told = response.responses.iter().flat_map(|topic| &topic.partitions);
-    let told: SortedMap<i32, _> = told.map(|data| (data.partition_index, data)).collect();
+    let told: BTreeMap<i32, _> = told.map(|data| (data.partition_index, data)).collect();
     for (place, position) in positions {
         let Some(data) = told.get(&place.partition) else { continue };
         let next = match ErrorCode::from_code(data.error_code) {

@@ -1,10 +1,11 @@
 //! An idempotent producer: repeats a batch, unchanged, until it knows the result (KIP-98).
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use io::Entropy;
 use protocol::messages::init_producer_id_request::InitProducerIdRequest;
-use types::{ErrorCode, SortedMap, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::Actor;
 use super::batch::{Batch, Sender, only_partition};
@@ -20,7 +21,7 @@ pub(super) struct IdempotentProducer {
     number: u64,
     producer_id: Option<i64>,
     /// The next sequence of each partition, and the partition's losses when the last batch was acknowledged.
-    sequences: SortedMap<(Uuid, i32), (i32, u64)>,
+    sequences: BTreeMap<(Uuid, i32), (i32, u64)>,
     /// The batches without a result.
     in_flight: Option<Batch>,
 }
@@ -36,7 +37,7 @@ impl IdempotentProducer {
             connection,
             number: 0,
             producer_id: None,
-            sequences: SortedMap::new(),
+            sequences: BTreeMap::new(),
             in_flight: None,
         }
     }

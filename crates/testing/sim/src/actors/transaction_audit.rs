@@ -1,6 +1,7 @@
 //! The audit of transactions after a start: the last stable offsets advance, and read_committed consumers see whole
 //! transactions, all that were acknowledged and none that was aborted.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestTopic};
 use record::{AnyBatch, Batches, ControlRecordType, Limits, control_batch};
 use tokio::time::sleep;
-use types::{ErrorCode, SortedSet, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::reading::fetch_request;
 use crate::invariants::Violation;
@@ -196,7 +197,7 @@ pub(crate) fn committed(data: &PartitionData, values: &mut Vec<String>) -> Resul
     let Some(Records::Bytes(bytes)) = &data.records else { return Ok(next) };
     let mut aborted = data.aborted_transactions.clone().unwrap_or_default();
     aborted.sort_by_key(|transaction| std::cmp::Reverse(transaction.first_offset));
-    let mut hidden = SortedSet::new();
+    let mut hidden = BTreeSet::new();
     for batch in Batches::new(bytes.clone()) {
         let batch = batch.map_err(|error| error.to_string())?;
         let AnyBatch::Batch(batch) = batch else { return Err("an old format".to_owned()) };

@@ -1,10 +1,11 @@
 //! A client that creates and deletes topics, and checks that the controllers keep to it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
-use types::{ErrorCode, SortedMap, SortedSet, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::client::{Client, Lost, error_code};
 use super::whole;
@@ -20,14 +21,14 @@ pub(super) struct Administrator {
     client: Client,
     number: u64,
     /// Topics whose creation was acknowledged.
-    present: SortedMap<String, Uuid>,
+    present: BTreeMap<String, Uuid>,
     /// Topics whose deletion was acknowledged.
-    deleted: SortedSet<Uuid>,
+    deleted: BTreeSet<Uuid>,
 }
 
 impl Administrator {
     pub(super) fn new(client: Client) -> Self {
-        Self { client, number: 0, present: SortedMap::new(), deleted: SortedSet::new() }
+        Self { client, number: 0, present: BTreeMap::new(), deleted: BTreeSet::new() }
     }
 
     /// Works until the run ends; then checks all topics.

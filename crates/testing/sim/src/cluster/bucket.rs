@@ -3,6 +3,7 @@
 //!
 //! Latencies are log-normal: the 99th percentile is four times the median. Reads, listings and deletions take half as long as puts.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -12,7 +13,7 @@ use bytes::Bytes;
 use io::{Clock, Entropy};
 use remote_storage::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
 use tokio::time::sleep;
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use super::network::{IsOver, Place};
 use crate::run::Counts;
@@ -34,9 +35,9 @@ pub(super) struct Bucket {
 
 #[derive(Default)]
 pub(super) struct Content {
-    pub(super) objects: SortedMap<Key, Stored>,
+    pub(super) objects: BTreeMap<Key, Stored>,
     /// No request finds these.
-    pub(super) lost: SortedMap<Key, Stored>,
+    pub(super) lost: BTreeMap<Key, Stored>,
     /// New shared objects are acknowledged, and lost.
     pub(super) is_losing: bool,
     /// Every second read of a shared object gets the bytes of the one before it.
@@ -46,7 +47,7 @@ pub(super) struct Content {
     /// The batches of the segments that nobody has checked yet.
     pub(super) new_segments: Vec<(Key, Bytes)>,
     /// The reads of shared objects, by machine and object.
-    pub(super) gets: SortedMap<(Place, Key), u64>,
+    pub(super) gets: BTreeMap<(Place, Key), u64>,
     pub(super) counts: Counts,
 }
 

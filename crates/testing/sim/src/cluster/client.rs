@@ -1,5 +1,6 @@
 //! The common part of all clients of a cluster: find the leader, send requests, refresh the metadata.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
-use types::{ErrorCode, SortedMap, Uuid};
+use types::{ErrorCode, Uuid};
 
 use super::ledger::PartitionId;
 use super::network::{CLIENTS, Place};
@@ -48,9 +49,9 @@ pub(super) struct Client {
     /// The known coordinator of its group or its transactional id.
     pub(super) coordinator: Option<Place>,
     settings: ApiConnectionSettings,
-    connections: SortedMap<Place, Arc<ApiConnection>>,
+    connections: BTreeMap<Place, Arc<ApiConnection>>,
     /// The known leaders.
-    leaders: SortedMap<PartitionId, Leader>,
+    leaders: BTreeMap<PartitionId, Leader>,
     /// Never signalled: a client does not die.
     _is_over: watch::Sender<bool>,
 }
@@ -83,8 +84,8 @@ impl Client {
             entropy: Entropy::from_seed(cluster.entropy.next_u64()),
             coordinator: None,
             settings,
-            connections: SortedMap::new(),
-            leaders: SortedMap::new(),
+            connections: BTreeMap::new(),
+            leaders: BTreeMap::new(),
             _is_over: is_over,
         }
     }

@@ -1,5 +1,6 @@
 //! A client that commits offsets to its group's coordinator, and checks that they are kept.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use protocol::messages::offset_commit_request::{
@@ -8,7 +9,7 @@ use protocol::messages::offset_commit_request::{
 use protocol::messages::offset_fetch_request::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopics,
 };
-use types::{ErrorCode, SortedSet};
+use types::ErrorCode;
 
 use super::calls::KeyType;
 use super::client::{Client, Lost, error_code};
@@ -28,12 +29,12 @@ pub(super) struct Committer {
     /// change.
     acknowledged_by: Option<Place>,
     /// Offsets whose commit was not answered: it may take effect at any time.
-    unanswered: SortedSet<i64>,
+    unanswered: BTreeSet<i64>,
 }
 
 impl Committer {
     pub(super) fn new(client: Client) -> Self {
-        Self { client, next: 0, acknowledged: None, acknowledged_by: None, unanswered: SortedSet::new() }
+        Self { client, next: 0, acknowledged: None, acknowledged_by: None, unanswered: BTreeSet::new() }
     }
 
     /// Commits and checks until the run ends; then once more.

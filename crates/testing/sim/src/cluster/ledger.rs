@@ -1,8 +1,9 @@
 //! The common knowledge of a cluster's clients: sent, acknowledged and read records.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{SortedMap, SortedSet, Uuid};
+use types::Uuid;
 
 use crate::invariants::{self, Reading, Seen, Violation};
 use crate::transactions::Transactions;
@@ -14,24 +15,24 @@ pub(super) type PartitionId = (Uuid, i32);
 #[derive(Default)]
 pub(super) struct Ledger {
     /// Topics that were created, by name.
-    pub(super) topics: SortedMap<String, (Uuid, i32)>,
+    pub(super) topics: BTreeMap<String, (Uuid, i32)>,
     /// The topics with one partition for transactions and for the queue, which are checked separately.
-    pub(super) single: SortedMap<String, Uuid>,
+    pub(super) single: BTreeMap<String, Uuid>,
     pub(super) transactions: Transactions,
-    partitions: SortedMap<PartitionId, Partition>,
+    partitions: BTreeMap<PartitionId, Partition>,
 }
 
 /// The knowledge about a partition.
 #[derive(Default)]
 struct Partition {
     /// Records that were sent, with their timestamps.
-    sent: SortedMap<String, i64>,
+    sent: BTreeMap<String, i64>,
     /// Committed records by offset: acknowledged to acks=all, or read.
-    known: SortedMap<i64, String>,
+    known: BTreeMap<i64, String>,
     /// The offset of each of them.
-    offsets: SortedMap<String, i64>,
+    offsets: BTreeMap<String, i64>,
     /// Records that were acknowledged without an offset.
-    duplicates: SortedSet<String>,
+    duplicates: BTreeSet<String>,
     /// When acks=all was last acknowledged.
     acknowledged_at: Option<Duration>,
 }
@@ -118,7 +119,7 @@ impl Ledger {
         invariants::producers_are_idempotent(&place, &reading.records)?;
         reading.records.iter().try_for_each(|record| self.sees(id, record))?;
         let partition = self.partitions.entry(id).or_default();
-        let read: SortedSet<&String> = reading.records.iter().map(|record| &record.value).collect();
+        let read: BTreeSet<&String> = reading.records.iter().map(|record| &record.value).collect();
         let promised = partition.known.values().chain(&partition.duplicates);
         match promised.into_iter().find(|value| !read.contains(value)) {
             Some(lost) => {

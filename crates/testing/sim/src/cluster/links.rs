@@ -4,6 +4,7 @@
 //! The invariants: `mirrors_are_prefixes`, `mirrors_fail_for_a_reason`, `promotions_lose_nothing`, `promotions_keep_offsets`,
 //! `stops_leave_nothing_open`, `copied_producers_are_forgotten`, `reversed_mirrors_are_equal` and `links_do_as_told`.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use protocol::private_messages::link_request::{GivenSetting, LinkRequest};
 use record::{AnyBatch, BatchHeader, Batches, Compression};
 use storage::Log;
 use tokio::time::sleep;
-use types::{ErrorCode, Offset, PartitionIndex, SortedMap, TopicIdPartition};
+use types::{ErrorCode, Offset, PartitionIndex, TopicIdPartition};
 
 use super::backup::nodes;
 use super::calls::{KeyType, base_offset, produce_request};
@@ -247,7 +248,7 @@ async fn compare_offsets(source: &Rc<Cluster>, target: &Rc<Cluster>) {
 }
 
 /// The offsets of the committer's group by topic. It commits only for partition 0.
-async fn committed(client: &mut Client) -> Result<SortedMap<String, i64>, String> {
+async fn committed(client: &mut Client) -> Result<BTreeMap<String, i64>, String> {
     const GROUP: &str = "g0";
     client.coordinator = None;
     let coordinator = client.find_coordinator(KeyType::Group, GROUP.to_owned()).await?;
@@ -274,7 +275,7 @@ fn last_batches(mirror: &Mirrored) -> Vec<BatchHeader> {
     let batches = Batches::new(content(&mirror.logs[0].1, mirror.copied_end.expect("it has stopped")).into());
     let headers =
         batches.filter_map(|it| if let Ok(AnyBatch::Batch(it)) = it { Some(*it.header()) } else { None });
-    let last: SortedMap<_, _> =
+    let last: BTreeMap<_, _> =
         headers.filter(|it| it.base_sequence.0 >= 0).map(|it| (it.producer_id, it)).collect();
     last.into_values().take(3).collect()
 }

@@ -1,5 +1,6 @@
 //! The metadata of a whole cluster while it runs: what the controllers decide, and whether all nodes have the same.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +8,6 @@ use std::time::Duration;
 use controller::invariants::{breaches, breaches_between};
 use metadata::MetadataImage;
 use tokio::time::sleep;
-use types::SortedMap;
 
 use super::Cluster;
 use crate::invariants::Violation;
@@ -72,7 +72,7 @@ fn ended_moves(before: &MetadataImage, after: &MetadataImage) -> Result<u64, Vio
 
 /// Nodes that know the same part of the metadata log have the same metadata.
 pub(super) fn controllers_agree(cluster: &Cluster) -> Result<(), Violation> {
-    let mut known = SortedMap::new();
+    let mut known = BTreeMap::new();
     for machine in &cluster.machines {
         let Some(served) = machine.served() else { continue };
         let of_controller = served.controllers.map(|it| it.controller.image());

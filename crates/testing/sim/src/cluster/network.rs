@@ -4,6 +4,7 @@
 //! so that the order in which tokio wakes tasks has no effect. Data keeps its order. An interrupted link delivers
 //! nothing until it is restored, because TCP repeats lost data: only timeouts end its connections.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
 use std::pin::Pin;
@@ -16,7 +17,7 @@ use net::client::{Connector, Stream};
 use tokio::sync::{Notify, watch};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep};
-use types::{Mutex, SortedMap, SortedSet};
+use types::Mutex;
 
 use super::stream::{Pipe, Socket};
 use crate::trace::{continue_digest, digest};
@@ -53,15 +54,15 @@ struct Shared {
 #[derive(Default)]
 struct State {
     /// The services, by host:port.
-    doors: SortedMap<String, (Place, Serve)>,
+    doors: BTreeMap<String, (Place, Serve)>,
     /// Open connections, by the machine of their server.
-    serving: SortedMap<Place, Vec<AbortHandle>>,
+    serving: BTreeMap<Place, Vec<AbortHandle>>,
     /// Interrupted links, from one machine to another.
-    cut: SortedSet<(Place, Place)>,
+    cut: BTreeSet<(Place, Place)>,
     /// Links that lose packets.
-    lossy: SortedSet<(Place, Place)>,
+    lossy: BTreeSet<(Place, Place)>,
     /// Machines without power: they do not even refuse connections.
-    dark: SortedSet<Place>,
+    dark: BTreeSet<Place>,
     pipes: Vec<Weak<Pipe>>,
     digest: u64,
     tap: Option<Tap>,

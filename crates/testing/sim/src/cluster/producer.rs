@@ -1,10 +1,11 @@
 //! Producers, with and without a producer id.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use record::Compression;
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use super::client::{Client, Lost, error_code};
 use super::ledger::PartitionId;
@@ -32,7 +33,7 @@ pub(super) struct Producer {
     client: Client,
     kind: Kind,
     producer_id: Option<i64>,
-    sequences: SortedMap<PartitionId, i32>,
+    sequences: BTreeMap<PartitionId, i32>,
     number: u64,
 }
 
@@ -45,7 +46,7 @@ struct Batch {
 
 impl Producer {
     pub(super) fn new(client: Client, kind: Kind) -> Self {
-        Self { client, kind, producer_id: None, sequences: SortedMap::new(), number: 0 }
+        Self { client, kind, producer_id: None, sequences: BTreeMap::new(), number: 0 }
     }
 
     /// Writes until the run ends, and then finishes the batches in flight.

@@ -1,10 +1,11 @@
 //! Clients that read partitions from their start.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::fetch_response::PartitionData;
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use super::client::{Client, Lost, error_code};
 use super::ledger::PartitionId;
@@ -21,14 +22,14 @@ const BACKOFF: Duration = Duration::from_millis(30);
 /// A reader.
 pub(super) struct Reader {
     client: Client,
-    positions: SortedMap<PartitionId, i64>,
+    positions: BTreeMap<PartitionId, i64>,
     /// The last known end of each partition.
-    ends: SortedMap<PartitionId, i64>,
+    ends: BTreeMap<PartitionId, i64>,
 }
 
 impl Reader {
     pub(super) fn new(client: Client) -> Self {
-        Self { client, positions: SortedMap::new(), ends: SortedMap::new() }
+        Self { client, positions: BTreeMap::new(), ends: BTreeMap::new() }
     }
 
     /// Reads until the run ends.

@@ -1,9 +1,11 @@
 //! A client with a tiered topic that loses its old records: by retention, by DeleteRecords, and when it is deleted and made again.
 
+use std::collections::BTreeMap;
+
 use config::StorageMode;
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
-use types::{ErrorCode, PartitionIndex, SortedMap, Uuid};
+use types::{ErrorCode, PartitionIndex, Uuid};
 
 use super::calls::topic_configs;
 use super::client::{Client, Lost, error_code};
@@ -27,7 +29,7 @@ pub(super) struct Shedder {
 #[derive(Default)]
 struct Topic {
     id: Uuid,
-    acknowledged: SortedMap<i64, String>,
+    acknowledged: BTreeMap<i64, String>,
     /// The highest offset of an acknowledged DeleteRecords.
     deleted_below: i64,
     /// The same of any.

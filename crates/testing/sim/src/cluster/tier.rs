@@ -1,5 +1,6 @@
 //! The object store of a cluster with tiered storage: its faults, and what must hold for it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use remote_storage::{Fault, ObjectStore, Operation};
 use storage::Log;
 use tiering::{Event, Ledger, SegmentState};
 use tokio::time::{Instant, sleep};
-use types::{Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap, SortedSet};
+use types::{Offset, REMOTE_LOG_METADATA_TOPIC};
 
 use super::{Cluster, calls, whole};
 use crate::invariants::Violation;
@@ -107,14 +108,14 @@ pub(super) async fn store_equals_ledger(cluster: &Cluster, timeout: Duration) ->
 }
 
 async fn compare(cluster: &Cluster) -> Result<(), String> {
-    let (mut ledger, mut states) = (Ledger::default(), SortedMap::<_, u64>::new());
+    let (mut ledger, mut states) = (Ledger::default(), BTreeMap::<_, u64>::new());
     for event in events(cluster)? {
         if let Event::Changed(change) = &event {
             *states.entry(change.state as u8).or_default() += 1;
         }
         ledger.apply(event);
     }
-    let (replicas, mut ids) = (whole::replicas(cluster), SortedSet::new());
+    let (replicas, mut ids) = (whole::replicas(cluster), BTreeSet::new());
     for (partition, tier) in ledger.tiers() {
         let log_start = replicas
             .get(&partition)

@@ -1,5 +1,6 @@
 //! The voters of several controllers: how they are defined, how they change under way, and what must hold for them.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use quorum::format::{Bootstrap, FormatOptions, NewQuorum, Voters, format_if_fres
 use quorum::{Endpoints, ReplicaKey};
 use storage::log_dirs::DataDirectory;
 use tokio::time::sleep;
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, Uuid};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, Uuid};
 
 use super::Cluster;
 use super::client::{Client, error_code};
@@ -115,7 +116,7 @@ async fn change<R: Request>(
 
 /// Looks at the controllers all the time: an epoch has one leader, and each leader has all committed metadata.
 pub(super) async fn watch(cluster: Rc<Cluster>) {
-    let mut leaders: SortedMap<LeaderEpoch, NodeId> = SortedMap::new();
+    let mut leaders: BTreeMap<LeaderEpoch, NodeId> = BTreeMap::new();
     let mut committed = (LeaderEpoch(0), Offset(0));
     loop {
         sleep(LOOK).await;

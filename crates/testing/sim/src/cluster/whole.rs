@@ -1,12 +1,13 @@
 //! Checks that a cluster is complete: every partition has a leader, every replica is in sync, all replicas are equal.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use handlers::ControllerHandlers;
 use metadata::MetadataImage;
 use record::{AnyBatch, Batches};
 use storage::{Log, ReadRequest, ReadUpTo};
-use types::{Offset, PartitionIndex, SortedMap, TopicIdPartition};
+use types::{Offset, PartitionIndex, TopicIdPartition};
 
 use super::Cluster;
 use super::ledger::PartitionId;
@@ -49,8 +50,8 @@ pub(super) fn image(cluster: &Cluster) -> Option<Arc<MetadataImage>> {
 }
 
 /// The logs of all running brokers.
-pub(super) fn replicas(cluster: &Cluster) -> SortedMap<TopicIdPartition, Vec<(Place, Arc<Log>)>> {
-    let mut replicas = SortedMap::<_, Vec<_>>::new();
+pub(super) fn replicas(cluster: &Cluster) -> BTreeMap<TopicIdPartition, Vec<(Place, Arc<Log>)>> {
+    let mut replicas = BTreeMap::<_, Vec<_>>::new();
     for machine in &cluster.machines {
         let Some(handlers) = machine.served().and_then(|served| served.handlers) else { continue };
         for partition in handlers.broker.partitions().all() {

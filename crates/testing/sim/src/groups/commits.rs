@@ -5,7 +5,9 @@
 //! acknowledged or read commit excludes earlier finished ones: no offset decreases by itself, and none is lost, even
 //! after faults of the node.
 
-use types::{SortedMap, Uuid};
+use std::collections::BTreeMap;
+
+use types::Uuid;
 
 use crate::invariants::Violation;
 
@@ -37,7 +39,7 @@ impl CommitId {
 pub(crate) struct Commits {
     now: Moment,
     commits: Vec<Commit>,
-    registers: SortedMap<Place, Vec<Candidate>>,
+    registers: BTreeMap<Place, Vec<Candidate>>,
 }
 
 #[derive(Debug)]

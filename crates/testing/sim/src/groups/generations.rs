@@ -1,28 +1,29 @@
 //! Generations of groups: the assignments from leaders, and those that members received.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
-use types::{SortedMap, SortedSet};
 
 use crate::invariants::Violation;
 
 /// Topic names and partitions.
-pub(crate) type Share = SortedSet<(String, i32)>;
+pub(crate) type Share = BTreeSet<(String, i32)>;
 
 /// The clients' knowledge of the generations of all groups.
 #[derive(Debug, Default)]
 pub(crate) struct Generations {
-    known: SortedMap<(String, i32), Generation>,
+    known: BTreeMap<(String, i32), Generation>,
     /// The highest generation of each group of which a member received its assignment: it is in the log.
-    told: SortedMap<String, i32>,
+    told: BTreeMap<String, i32>,
     /// The owner of each member id. An id from a lost response has none.
-    owners: SortedMap<String, String>,
+    owners: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Default)]
 struct Generation {
     /// The leader's assignments, by member id; a crash may have removed the first before it was durable.
-    handed_in: Vec<SortedMap<String, Bytes>>,
-    owners: SortedMap<(String, i32), String>,
+    handed_in: Vec<BTreeMap<String, Bytes>>,
+    owners: BTreeMap<(String, i32), String>,
 }
 
 impl Generations {
@@ -50,7 +51,7 @@ impl Generations {
     }
 
     /// The leader is about to send its assignment.
-    pub(crate) fn handed_in(&mut self, group: &str, generation: i32, shares: SortedMap<String, Bytes>) {
+    pub(crate) fn handed_in(&mut self, group: &str, generation: i32, shares: BTreeMap<String, Bytes>) {
         self.known.entry((group.to_owned(), generation)).or_default().handed_in.push(shares);
     }
 
@@ -68,7 +69,7 @@ impl Generations {
         let known = self.known.entry((group.to_owned(), generation)).or_default();
         // A static member takes over the assignment of one of its ids, which it may never have received.
         let is_own = |member_id: &String| self.owners.get(member_id).is_none_or(|known| known == owner);
-        let is_from_leader = |handed_in: &SortedMap<String, Bytes>| {
+        let is_from_leader = |handed_in: &BTreeMap<String, Bytes>| {
             handed_in.iter().any(|(member_id, share)| is_own(member_id) && share == told)
         };
         if !told.is_empty() && !known.handed_in.iter().any(is_from_leader) {
@@ -135,7 +136,7 @@ mod tests {
     #[test]
     fn a_generation_from_before_is_seen() {
         let mut generations = Generations::default();
-        generations.handed_in("g", 3, SortedMap::new());
+        generations.handed_in("g", 3, BTreeMap::new());
         assert_eq!(synced(&mut generations, "a", &[]), None);
         let mut joins = |floor, generation| generations.joined("g", floor, generation, "a", "a").is_ok();
         assert!(joins(3, 3), "a static member came back");

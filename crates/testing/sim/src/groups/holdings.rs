@@ -1,22 +1,23 @@
 //! The partitions that members of consumer groups (KIP-848) have received and not revoked.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{SortedMap, SortedSet, Uuid};
+use types::Uuid;
 
 use super::Session;
 use crate::invariants::Violation;
 
 /// Partitions of topics, by id.
-pub(crate) type Partitions = SortedSet<(Uuid, i32)>;
+pub(crate) type Partitions = BTreeSet<(Uuid, i32)>;
 
 /// The clients' knowledge of all consumer groups.
 #[derive(Debug, Default)]
 pub(crate) struct Holdings {
     /// By the name of the actor, which has one member at a time.
-    members: SortedMap<String, Holding>,
+    members: BTreeMap<String, Holding>,
     /// The highest epoch of each group that a member received: it is in the log.
-    told: SortedMap<String, i32>,
+    told: BTreeMap<String, i32>,
 }
 
 /// The state of one member.

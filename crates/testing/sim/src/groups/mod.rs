@@ -10,7 +10,7 @@ pub(crate) use generations::{Generations, Share};
 pub(crate) use holdings::{Holding, Holdings, Moment, Partitions};
 pub(crate) use session::Session;
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 /// The part of the history about groups.
 #[derive(Debug, Default)]
@@ -23,7 +23,7 @@ pub(crate) struct Groups {
     /// How often records of coordinators may have been lost.
     pub(crate) losses: u64,
     /// Members with an assignment, and its generation.
-    pub(crate) steady: SortedMap<String, i32>,
+    pub(crate) steady: BTreeMap<String, i32>,
 }
 
 impl Groups {

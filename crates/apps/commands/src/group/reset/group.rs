@@ -7,7 +7,7 @@ use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use super::target::{Known, Target};
 use super::{ResetArguments, scope};
@@ -75,13 +75,13 @@ impl Reset<'_> {
             .filter_map(|(partition, known)| {
                 Some((partition.clone(), self.target.offset(group, partition, *known)?))
             })
-            .cold_collect();
+            .collect();
         let mut done = BTreeSet::new();
         if may_commit && !plan.is_empty() {
             let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), Offset(*offset)));
-            let altered = found.alter_offsets(offsets.cold_collect()).await?;
+            let altered = found.alter_offsets(offsets.collect()).await?;
             let altered = missing::done(self.admin, altered, &mut outcome.failures).await;
-            done = altered.into_iter().map(|(partition, ())| partition).cold_collect();
+            done = altered.into_iter().map(|(partition, ())| partition).collect();
         }
         if !self.arguments.execute && !plan.is_empty() {
             let of_group = rights::on_group(self.admin, group, rights::READ).await.err();
@@ -147,11 +147,11 @@ impl Reset<'_> {
     ) -> Result<(BTreeMap<TopicPartition, Known>, Vec<Failure>), Failure> {
         let mut failures = Vec::new();
         let mut offsets = async |partitions: Vec<TopicPartition>, query| {
-            let queries = partitions.into_iter().map(|partition| (partition, query)).cold_collect();
+            let queries = partitions.into_iter().map(|partition| (partition, query)).collect();
             let listed = self.admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
             let found = missing::done(self.admin, listed, &mut failures).await.into_iter();
             Ok::<BTreeMap<_, _>, Failure>(
-                found.map(|(partition, it)| (partition, it.offset.map(|offset| offset.0))).cold_collect(),
+                found.map(|(partition, it)| (partition, it.offset.map(|offset| offset.0))).collect(),
             )
         };
         // A partition that fails once is not asked again, and has no plan.
@@ -159,7 +159,7 @@ impl Reset<'_> {
         let latest = offsets(earliest.keys().cloned().collect(), OffsetSpec::Latest).await?;
         let at_time = match self.target {
             Target::Time(ms) => offsets(latest.keys().cloned().collect(), OffsetSpec::Timestamp(*ms)).await?,
-            _ => latest.keys().map(|partition| (partition.clone(), None)).cold_collect(),
+            _ => latest.keys().map(|partition| (partition.clone(), None)).collect(),
         };
         let known = at_time.into_iter().map(|(partition, at_time)| {
             let earliest = earliest[&partition].unwrap_or(0);
@@ -171,7 +171,7 @@ impl Reset<'_> {
             };
             (partition, known)
         });
-        Ok((known.cold_collect(), failures))
+        Ok((known.collect(), failures))
     }
 }
 

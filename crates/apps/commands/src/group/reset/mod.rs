@@ -21,7 +21,7 @@ use client::admin::Admin;
 use record_formats::{datetime, duration};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
-use types::{ColdCollect, ErrorCode, PartitionIndex, TopicPartition};
+use types::{ErrorCode, PartitionIndex, TopicPartition};
 
 use self::group::{Move, Outcome, Reset};
 use self::target::Target;
@@ -189,7 +189,7 @@ async fn offsets_of(
     let committed = Group::find(admin, other).await?.offsets().await?.into_iter();
     let wanted = committed.filter(|(partition, _)| named.is_empty() || named.contains(partition));
     let offsets: BTreeMap<_, _> =
-        wanted.filter_map(|(partition, offset)| Some((partition, offset?.0))).cold_collect();
+        wanted.filter_map(|(partition, offset)| Some((partition, offset?.0))).collect();
     if offsets.is_empty() {
         return Err(Failure::usage("no-offsets", format!("the group {other} has no such committed offsets")));
     }
@@ -218,7 +218,7 @@ fn target(arguments: &ResetArguments) -> Result<Target, Failure> {
             Target::Time(io::Clock::System.now_ms().saturating_sub(back))
         }
         ResetArguments { set, groups, .. } if !set.is_empty() => {
-            Target::for_each(groups, &set.iter().cloned().cold_collect())
+            Target::for_each(groups, &set.iter().cloned().collect())
         }
         ResetArguments { from_file: Some(path), .. } => {
             let text = std::fs::read_to_string(path)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use client::admin::Admin;
 use terminal::failure::Failure;
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::ResetArguments;
 use super::target::Target;
@@ -19,17 +19,17 @@ pub(super) async fn groups(
     if !arguments.all_groups {
         // An existing group is named exactly.
         let named = arguments.groups.iter().map(|name| if arguments.new { name.trim() } else { name });
-        return Ok(named.map(str::to_owned).cold_collect());
+        return Ok(named.map(str::to_owned).collect());
     }
     if let Target::Listed(plan) = target {
-        return Ok(plan.keys().cloned().cold_collect());
+        return Ok(plan.keys().cloned().collect());
     }
     let listed = admin.list_groups().await?;
     Failure::of_all(by_broker::without_coordinator(admin, by_broker::GROUPS).await)?;
     // Never several types at once: a reset lets a queue deliver accepted records again, and leaves the state of a streams group as it
     // is. A group that only commits has no protocol type.
     let types: &[&str] = if arguments.share { &["share"] } else { &["", "consumer"] };
-    Ok(listed.into_iter().filter(|it| types.contains(&&*it.protocol_type)).map(|it| it.group).cold_collect())
+    Ok(listed.into_iter().filter(|it| types.contains(&&*it.protocol_type)).map(|it| it.group).collect())
 }
 
 /// The partitions of `--topic`; none without this option.
@@ -59,7 +59,7 @@ pub(super) async fn whole_topics(
         return Ok(some);
     }
     let topics = admin.describe_topics(&holders::topic_names(&some)).await?;
-    let mut all: BTreeSet<_> = some.into_iter().cold_collect();
+    let mut all: BTreeSet<_> = some.into_iter().collect();
     for (name, topic) in topics {
         let topic = match topic {
             // The request for its offsets reports a deleted topic.

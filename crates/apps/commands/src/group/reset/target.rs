@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use types::{ColdCollect, PartitionIndex, TopicPartition};
+use types::{PartitionIndex, TopicPartition};
 
 use super::plan::Plan;
 use crate::topic_partition;
@@ -35,7 +35,7 @@ pub(super) struct Known {
 impl Target {
     /// The same offsets for each of the groups.
     pub(super) fn for_each(groups: &[String], offsets: &BTreeMap<TopicPartition, i64>) -> Self {
-        Self::Listed(groups.iter().map(|group| (group.clone(), offsets.clone())).cold_collect())
+        Self::Listed(groups.iter().map(|group| (group.clone(), offsets.clone())).collect())
     }
 
     /// The offset to commit, within the range of the log; `None` if the partition does not change.

@@ -8,7 +8,7 @@ use client::admin::{
     ScramAlteration, ScramMechanism, ScramPassword,
 };
 use config::Properties;
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use super::describe::mechanism;
 use super::entities::Entities;
@@ -112,13 +112,13 @@ async fn resource(admin: &Admin, resource: ConfigResource, changes: &Changes<'_>
     if resource.resource_type == ResourceType::BrokerLogger {
         let described = all(admin.describe_configs(std::slice::from_ref(&resource)).await?)?;
         let loggers: BTreeSet<&str> =
-            described.iter().flat_map(|(_, entries)| entries).map(|it| it.name.as_str()).cold_collect();
+            described.iter().flat_map(|(_, entries)| entries).map(|it| it.name.as_str()).collect();
         invalid("broker logger", changes.keys().filter(|key| !loggers.contains(key)))?;
     }
     let change = |name: &str, operation| ConfigChange { name: name.to_owned(), operation };
     let deleted = changes.deleted.iter().map(|key| change(key, ConfigOperation::Delete));
     let added = changes.added.iter().map(|(key, value)| change(key, ConfigOperation::Set(value.to_owned())));
-    let changes = once((resource, deleted.chain(added).collect())).cold_collect();
+    let changes = once((resource, deleted.chain(added).collect())).collect();
     all(admin.incremental_alter_configs(&changes, Effect::Apply).await?).map(drop)
 }
 
@@ -171,7 +171,7 @@ async fn quotas(admin: &Admin, entities: &Entities<'_>, changes: &Changes<'_>) -
     let is_set = |key: &str| before.iter().any(|(_, quotas)| quotas.contains_key(key));
     invalid("config", changes.deleted.iter().copied().filter(|key| !is_set(key)))?;
     let mut quotas: BTreeMap<String, Option<f64>> =
-        changes.deleted.iter().map(|key| ((*key).to_owned(), None)).cold_collect();
+        changes.deleted.iter().map(|key| ((*key).to_owned(), None)).collect();
     for (key, value) in changes.added.iter() {
         let unparsed = |_| illegal(format!("Cannot parse quota configuration value for {key}: {value}"));
         quotas.insert(key.to_owned(), Some(value.parse().map_err(unparsed)?));
@@ -180,8 +180,7 @@ async fn quotas(admin: &Admin, entities: &Entities<'_>, changes: &Changes<'_>) -
         QuotaMatch::Exact(name) => (entity_type, Some(name)),
         QuotaMatch::Default | QuotaMatch::Any => (entity_type, None),
     });
-    all(admin.alter_quotas(&once((entity.cold_collect(), quotas)).cold_collect(), Effect::Apply).await?)
-        .map(drop)
+    all(admin.alter_quotas(&once((entity.collect(), quotas)).collect(), Effect::Apply).await?).map(drop)
 }
 
 async fn passwords(admin: &Admin, user: &str, changes: &Changes<'_>) -> Outcome {
@@ -192,7 +191,7 @@ async fn passwords(admin: &Admin, user: &str, changes: &Changes<'_>) -> Outcome 
         alterations.extend(scram(key).map(|mechanism| ScramAlteration { mechanism, password }));
     }
     connect::reach(admin, "alterUserScramCredentials").await?;
-    all(admin.alter_scram_credentials(&once((user.to_owned(), alterations)).cold_collect()).await?).map(drop)
+    all(admin.alter_scram_credentials(&once((user.to_owned(), alterations)).collect()).await?).map(drop)
 }
 
 /// `password=TEXT`, or `iterations=COUNT,password=TEXT`.

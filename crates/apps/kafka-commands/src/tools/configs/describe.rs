@@ -4,7 +4,7 @@ use client::admin::{
     Admin, ConfigEntry, ConfigResource, ConfigSource, FencedBrokers, QuotaFilter, ResourceType,
     ScramMechanism,
 };
-use types::{ColdSort, ErrorCode};
+use types::ErrorCode;
 
 use super::entities::Entities;
 use crate::exception::{Exception, Outcome};
@@ -43,7 +43,7 @@ pub(super) async fn describe(admin: &Admin, options: &Options, entities: &Entiti
         }
         let mut entries = described.remove(resource).transpose()?.unwrap_or_default();
         entries.retain(|entry| is_whole || entry.source == own_source(resource));
-        entries.cold_sort_by(|left, right| left.name.cmp(&right.name));
+        entries.sort_by(|left, right| left.name.cmp(&right.name));
         entries.iter().for_each(print);
     }
     Ok(())
@@ -77,7 +77,7 @@ async fn existing(admin: &Admin, resource_type: ResourceType) -> Outcome<Vec<Str
                     _ => return Err(error.into()),
                 },
             }
-            groups.cold_sort();
+            groups.sort();
             groups.dedup();
             groups
         }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::net::ToSocketAddrs;
 
 use client::admin::{QuotaMatch, ResourceType};
-use types::ColdCollect;
 
 use crate::connect::{CONTROLLER, SERVER};
 use crate::exception::{Outcome, illegal};
@@ -147,6 +146,6 @@ impl<'a> Entities<'a> {
             };
             (of_quotas.to_owned(), name)
         });
-        Ok(matches.cold_collect())
+        Ok(matches.collect())
     }
 }

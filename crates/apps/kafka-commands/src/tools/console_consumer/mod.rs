@@ -12,7 +12,7 @@ use client::consumer::{Consumer, PartitionRecords};
 use config::Properties;
 use record_formats::for_each_record;
 use record_formats::kafka::{Formatter, Shown};
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, TopicPartition};
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, failed, not_served};
@@ -160,7 +160,7 @@ fn renamed(options: &Options, old: &'static str, new: &'static str) -> Outcome<&
 /// The group that the options and the settings agree on. `file_flag` is the earlier name of the option for a file.
 fn named_group(options: &Options, settings: [&Properties; 2], file_flag: &str) -> Outcome<Option<String>> {
     let groups: BTreeSet<&str> =
-        settings.iter().filter_map(|it| it.get(GROUP_ID)).chain(options.one("group")?).cold_collect();
+        settings.iter().filter_map(|it| it.get(GROUP_ID)).chain(options.one("group")?).collect();
     if groups.len() > 1 {
         return Err(options.usage(format!(
             "The group ids provided in different places (directly using '--group', via '--consumer-property', or via \

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::Admin;
-use types::{ColdCollect, ColdSort, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::{chosen, named_partitions, print_error};
 use crate::exception::{Exception, Outcome};
@@ -24,7 +24,7 @@ pub(super) async fn groups(admin: &Admin, options: &Options) -> Outcome {
 
 pub(super) async fn deleted(admin: &Admin, groups: &[String]) -> Outcome<Deletions> {
     let outcomes = admin.delete_groups(groups).await?.into_iter();
-    Ok(outcomes.map(|(group, it)| (group, it.map_err(|error| Exception::from(&error)))).cold_collect())
+    Ok(outcomes.map(|(group, it)| (group, it.map_err(|error| Exception::from(&error)))).collect())
 }
 
 /// Prints the results for groups of this kind. `ending` follows the deleted groups if others have failed.
@@ -101,7 +101,7 @@ pub(super) async fn offsets_in(
         .into_iter()
         .map(|((topic, index), error)| row![topic, or(index, "-"), status(error)])
         .collect();
-    rows.cold_sort_by_key(|row| row[..2].concat());
+    rows.sort_by_key(|row| row[..2].concat());
     say!(
         "\n{}",
         aligned(&[Fitted("TOPIC", 15), Fixed("PARTITION", 10), Fixed("STATUS", 15)], &rows, " ").join("\n")

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, GroupDescription, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
-use types::{ColdCollect, ColdSort, NodeId, Offset, PartitionIndex, TopicPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
 use super::chosen;
 use crate::exception::{Outcome, Stop, all};
@@ -46,20 +46,19 @@ pub(super) fn partitions(assignment: &Assignment) -> BTreeSet<TopicPartition> {
     let of_topics = assignment
         .iter()
         .map(|(topic, indexes)| indexes.iter().map(|index| TopicPartition::new(topic.as_str(), *index)));
-    of_topics.flatten().cold_collect()
+    of_topics.flatten().collect()
 }
 
 async fn offsets(admin: &Admin, group: &GroupDescription, is_verbose: bool) -> Outcome<Vec<String>> {
     let committed = admin.list_group_offsets(&group.group).await?;
     let mut owners: Vec<_> =
         group.members.iter().map(|member| (Some(member), partitions(&member.assignment))).collect();
-    owners.cold_sort_by_key(|(_, partitions)| Reverse(partitions.len()));
+    owners.sort_by_key(|(_, partitions)| Reverse(partitions.len()));
     let is_assigned =
         |partition: &TopicPartition| owners.iter().any(|(_, partitions)| partitions.contains(partition));
-    let unassigned = committed.keys().filter(|partition| !is_assigned(partition)).cloned().cold_collect();
+    let unassigned = committed.keys().filter(|partition| !is_assigned(partition)).cloned().collect();
     owners.push((None, unassigned));
-    let ends =
-        end_offsets(admin, owners.iter().flat_map(|(_, partitions)| partitions).cold_collect()).await?;
+    let ends = end_offsets(admin, owners.iter().flat_map(|(_, partitions)| partitions).collect()).await?;
     let shown = [true, true, true, is_verbose, true, true, true, true, true, true];
     let row = |member: Option<&GroupMember>, partition: &TopicPartition| {
         let (committed, end) = (committed.get(partition), ends.get(partition));
@@ -100,7 +99,7 @@ async fn end_offsets(
     admin: &Admin,
     wanted: BTreeSet<&TopicPartition>,
 ) -> Outcome<BTreeMap<TopicPartition, Offset>> {
-    let topics: BTreeSet<String> = wanted.iter().map(|partition| partition.topic.to_string()).cold_collect();
+    let topics: BTreeSet<String> = wanted.iter().map(|partition| partition.topic.to_string()).collect();
     if topics.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -117,7 +116,7 @@ async fn end_offsets(
         );
     }
     let ends = all(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?)?;
-    Ok(ends.into_iter().filter_map(|(partition, end)| Some((partition, end.offset?))).cold_collect())
+    Ok(ends.into_iter().filter_map(|(partition, end)| Some((partition, end.offset?))).collect())
 }
 
 fn members(group: &GroupDescription, is_verbose: bool) -> Vec<String> {
@@ -176,10 +175,8 @@ fn members(group: &GroupDescription, is_verbose: bool) -> Vec<String> {
 pub(super) fn assignment(assignment: &Assignment) -> String {
     let topics = assignment.iter().filter(|(_, indexes)| !indexes.is_empty());
     let topics: BTreeSet<String> = topics
-        .map(|(topic, indexes)| {
-            format!("{topic}:{}", joined(indexes.iter().cold_collect::<BTreeSet<_>>(), ","))
-        })
-        .cold_collect();
+        .map(|(topic, indexes)| format!("{topic}:{}", joined(indexes.iter().collect::<BTreeSet<_>>(), ",")))
+        .collect();
     if topics.is_empty() { NONE.to_owned() } else { joined(topics, ";") }
 }
 

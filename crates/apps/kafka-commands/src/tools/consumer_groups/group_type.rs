@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, GroupListing, GroupsFilter};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use super::delete::{Deletions, deleted};
 use super::list::among;
@@ -56,7 +56,7 @@ impl GroupType {
     /// DeleteGroups takes groups of any type, so the command has to look first.
     pub(super) async fn doomed(&self, admin: &Admin, options: &Options) -> Outcome<Doomed> {
         let states: BTreeMap<_, _> =
-            self.listed(admin, Vec::new()).await?.into_iter().map(|it| (it.group, it.state)).cold_collect();
+            self.listed(admin, Vec::new()).await?.into_iter().map(|it| (it.group, it.state)).collect();
         let (mut empty, mut refused) = (Vec::new(), Deletions::new());
         for group in self.chosen(admin, options).await? {
             let refusal = match states.get(&group).map(String::as_str) {
@@ -85,6 +85,6 @@ impl GroupType {
 impl Doomed {
     /// Deletes the empty groups, and returns the results of all.
     pub(super) async fn delete(self, admin: &Admin) -> Outcome<Deletions> {
-        Ok(deleted(admin, &self.empty).await?.into_iter().chain(self.refused).cold_collect())
+        Ok(deleted(admin, &self.empty).await?.into_iter().chain(self.refused).collect())
     }
 }

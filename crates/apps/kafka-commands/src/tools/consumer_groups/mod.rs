@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use client::admin::Admin;
-use types::{ColdCollect, TopicPartition};
+use types::TopicPartition;
 
 use self::flags::Demands;
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
@@ -208,13 +208,7 @@ async fn chosen(admin: &Admin, options: &Options) -> Outcome<Vec<String>> {
     if options.has("all-groups") {
         return list::names(admin).await;
     }
-    Ok(options
-        .all("group")
-        .into_iter()
-        .map(str::to_owned)
-        .cold_collect::<BTreeSet<_>>()
-        .into_iter()
-        .collect())
+    Ok(options.all("group").into_iter().map(str::to_owned).collect::<BTreeSet<_>>().into_iter().collect())
 }
 
 /// What `--topic` names: single partitions, and whole topics.

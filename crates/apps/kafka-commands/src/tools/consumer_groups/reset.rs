@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::admin::{Admin, OffsetSpec};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::{TARGETS, cause, chosen, named_partitions, print_error};
 use crate::exception::{Exception, Outcome, Stop, failed, illegal};
@@ -82,7 +82,7 @@ fn csv_cell(text: &str) -> String {
 async fn of_group(admin: &Admin, options: &Options, group: &str) -> Outcome<Offsets> {
     let committed = committed(admin, group).await?;
     let partitions = if options.has("all-topics") {
-        committed.keys().cloned().cold_collect()
+        committed.keys().cloned().collect()
     } else if options.has("topic") || options.has("from-file") {
         let (mut partitions, topics) = named_partitions(options)?;
         partitions.extend(partitions_of(admin, topics).await?.into_keys());
@@ -100,12 +100,11 @@ async fn of_group(admin: &Admin, options: &Options, group: &str) -> Outcome<Offs
 
 pub(super) async fn committed(admin: &Admin, group: &str) -> Outcome<Offsets> {
     let committed = admin.list_group_offsets(group).await.map_err(|error| Stop::from(error).unchecked())?;
-    Ok(committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).cold_collect())
+    Ok(committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect())
 }
 
 pub(super) async fn check_partitions(admin: &Admin, partitions: &Partitions) -> Outcome {
-    let topics: BTreeSet<String> =
-        partitions.iter().map(|partition| partition.topic.to_string()).cold_collect();
+    let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.to_string()).collect();
     let known = partitions_of(admin, Vec::from_iter(topics)).await.map_err(Stop::unchecked)?;
     let faults = [
         (None, ErrorCode::UnknownTopicOrPartition, "do not exist"),
@@ -145,8 +144,7 @@ pub(super) async fn planned(
         }
         "to-offset" => {
             let offset = options.number(target)?.unwrap_or(0);
-            within_logs(admin, partitions.iter().map(|partition| (partition.clone(), offset)).cold_collect())
-                .await
+            within_logs(admin, partitions.iter().map(|partition| (partition.clone(), offset)).collect()).await
         }
         "shift-by" => {
             let shift = options.number(target)?.unwrap_or(0);
@@ -156,7 +154,7 @@ pub(super) async fn planned(
                     "Cannot shift offset for partition {partition} since there is no current committed offset"
                 ))),
             });
-            within_logs(admin, shifted.try_cold_collect()?).await
+            within_logs(admin, shifted.collect()?).await
         }
         "to-datetime" => {
             since(admin, partitions, time_ms(options.text(target)?).map_err(Stop::unchecked)?).await

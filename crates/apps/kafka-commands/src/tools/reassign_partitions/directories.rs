@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::admin::Admin;
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, ColdSort, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::plan::{self, Directories, Plan};
 use super::refuse;
@@ -24,7 +24,7 @@ impl Places {
     pub(super) async fn of(admin: &Admin, plan: &Plan) -> Outcome<Self> {
         let mut places = Self { current: Directories::new(), future: Directories::new() };
         for (replica, path, log) in
-            plan::logs(admin, plan.directories.keys().map(|(_, broker)| *broker).cold_collect()).await?
+            plan::logs(admin, plan.directories.keys().map(|(_, broker)| *broker).collect()).await?
         {
             if log.is_future { &mut places.future } else { &mut places.current }.insert(replica, path);
         }
@@ -34,9 +34,7 @@ impl Places {
     /// The replicas of the plan that are being moved, with the directories that they come from.
     pub(super) fn moving(&self, plan: &Plan) -> Directories {
         let moving = plan.directories.keys().filter(|replica| self.future.contains_key(replica));
-        moving
-            .filter_map(|replica| Some((replica.clone(), self.current.get(replica)?.clone())))
-            .cold_collect()
+        moving.filter_map(|replica| Some((replica.clone(), self.current.get(replica)?.clone()))).collect()
     }
 
     /// Prints a line for each replica of the plan. Returns whether none is moving or missing.
@@ -115,6 +113,6 @@ pub(super) async fn begin(admin: &Admin, options: &Options, mut pending: Directo
 fn by_broker(directories: &Directories) -> Vec<(&TopicPartition, NodeId, &String)> {
     let mut all: Vec<_> =
         directories.iter().map(|((partition, broker), path)| (partition, *broker, path)).collect();
-    all.cold_sort_by_key(|(_, broker, _)| *broker);
+    all.sort_by_key(|(_, broker, _)| *broker);
     all
 }

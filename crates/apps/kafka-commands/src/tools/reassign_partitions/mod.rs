@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use balance::placement::{PlacementError, UsableBroker, place};
 use client::admin::{Admin, FencedBrokers, Outcomes};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use self::directories::Places;
 use self::plan::{Plan, Replicas};
@@ -258,10 +258,8 @@ async fn execute(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
     if let Some(rate) = between_directories {
         throttles::between_directories(admin, rate, plan).await?;
     }
-    let moves = proposed
-        .iter()
-        .map(|(partition, replicas)| (partition.clone(), Some(replicas.clone())))
-        .cold_collect();
+    let moves =
+        proposed.iter().map(|(partition, replicas)| (partition.clone(), Some(replicas.clone()))).collect();
     let outcomes = match options.has("disallow-replication-factor-change") {
         true => admin.alter_reassignments_keeping_factor(&moves).await?,
         false => admin.alter_reassignments(&moves).await?,
@@ -289,7 +287,7 @@ fn refuse_errors(outcomes: &Outcomes<TopicPartition, ()>, title: impl FnOnce(usi
 async fn verify(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
     connect::reach(admin, "listPartitionReassignments").await?;
     let under_way = admin.list_reassignments(None).await?;
-    let wanted: Replicas = plan.partitions.iter().cloned().cold_collect();
+    let wanted: Replicas = plan.partitions.iter().cloned().collect();
     let described = admin.describe_topics(&plan.topics()).await?;
     say!("Status of partition reassignment:");
     for (partition, replicas) in &wanted {
@@ -327,7 +325,7 @@ async fn cancel(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
         say!("None of the specified partition reassignments are active.");
     } else {
         let outcomes = admin
-            .alter_reassignments(&under_way.keys().map(|partition| (partition.clone(), None)).cold_collect())
+            .alter_reassignments(&under_way.keys().map(|partition| (partition.clone(), None)).collect())
             .await?;
         refuse_errors(&outcomes, |count| {
             format!("Error cancelling partition reassignment{} for:", plural(count))

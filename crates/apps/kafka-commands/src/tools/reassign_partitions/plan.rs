@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, ReplicaDescription, ReplicaFilter};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use crate::exception::{Exception, Outcome, failed};
 use crate::json_file::{self, Json, quoted};
@@ -81,17 +81,14 @@ impl Plan {
         } else if !twice.is_empty() {
             Err(failed(format!("Partition replica lists may not contain duplicate entries: {twice}")))
         } else {
-            Ok(self.partitions.iter().cloned().cold_collect())
+            Ok(self.partitions.iter().cloned().collect())
         }
     }
 
     /// Sorted, each once.
     pub(super) fn topics(&self) -> Vec<String> {
         Vec::from_iter(
-            self.partitions
-                .iter()
-                .map(|(partition, _)| partition.topic.to_string())
-                .cold_collect::<BTreeSet<_>>(),
+            self.partitions.iter().map(|(partition, _)| partition.topic.to_string()).collect::<BTreeSet<_>>(),
         )
     }
 }
@@ -141,12 +138,12 @@ pub(super) async fn logs(
 
 /// Where the logs on the brokers of these replicas are.
 async fn directories(admin: &Admin, replicas: &Replicas) -> Outcome<Directories> {
-    let logs = logs(admin, replicas.values().flatten().copied().cold_collect()).await?;
+    let logs = logs(admin, replicas.values().flatten().copied().collect()).await?;
     Ok(logs
         .into_iter()
         .filter(|(.., log)| !log.is_future)
         .map(|(replica, path, _)| (replica, path))
-        .cold_collect())
+        .collect())
 }
 
 /// The plan that leaves these replicas where they are.

@@ -8,7 +8,7 @@ use balance::{BROKER_RATES, DIRECTORY_RATE, THROTTLED_RATES, THROTTLED_REPLICAS,
 use client::admin::{
     Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, FencedBrokers, Reassignment, ResourceType,
 };
-use types::{ColdCollect, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use super::plan::{Plan, Replicas};
 use crate::exception::{Outcome, all};
@@ -29,8 +29,7 @@ async fn change(
         .iter()
         .zip(operations)
         .map(|(key, operation)| ConfigChange { name: (*key).to_owned(), operation });
-    let changes =
-        once((ConfigResource::new(resource_type, name.to_string()), changes.collect())).cold_collect();
+    let changes = once((ConfigResource::new(resource_type, name.to_string()), changes.collect())).collect();
     all(admin.incremental_alter_configs(&changes, Effect::Apply).await?).map(drop)
 }
 
@@ -49,7 +48,7 @@ pub(super) async fn between_brokers(
     let mut moves: BTreeMap<&TopicPartition, [Vec<NodeId>; 2]> = under_way
         .iter()
         .map(|(partition, it)| (partition, [without(&it.replicas, &it.adding), it.adding.clone()]))
-        .cold_collect();
+        .collect();
     for (partition, replicas) in proposed {
         let [sources, destinations] =
             moves.entry(partition).or_insert_with(|| [current[partition].clone(), Vec::new()]);
@@ -61,10 +60,10 @@ pub(super) async fn between_brokers(
     }
     for (topic, lists) in topics.0 {
         // Kafka's command sorts the entries as texts.
-        let values = lists.map(|list| joined(list.into_iter().cold_collect::<BTreeSet<_>>(), ","));
+        let values = lists.map(|list| joined(list.into_iter().collect::<BTreeSet<_>>(), ","));
         change(admin, ResourceType::Topic, topic, &THROTTLED_REPLICAS, &values).await?;
     }
-    for broker in moves.values().flatten().flatten().cold_collect::<BTreeSet<_>>() {
+    for broker in moves.values().flatten().flatten().collect::<BTreeSet<_>>() {
         change(admin, ResourceType::Broker, broker, &THROTTLED_RATES, &[rate.to_string(), rate.to_string()])
             .await?;
     }
@@ -74,7 +73,7 @@ pub(super) async fn between_brokers(
 
 /// Limits the brokers whose directories the plan names to `rate` bytes per second.
 pub(super) async fn between_directories(admin: &Admin, rate: i64, plan: &Plan) -> Outcome {
-    for broker in plan.directories.keys().map(|(_, broker)| broker).cold_collect::<BTreeSet<_>>() {
+    for broker in plan.directories.keys().map(|(_, broker)| broker).collect::<BTreeSet<_>>() {
         change(admin, ResourceType::Broker, broker, &[DIRECTORY_RATE], &[rate.to_string()]).await?;
     }
     say!("The replica-alter-dir throttle limit was set to {rate} B/s");
@@ -86,7 +85,7 @@ pub(super) async fn clear(admin: &Admin, plan: &Plan) -> Outcome {
     let running =
         admin.describe_cluster(FencedBrokers::Excluded).await?.nodes.into_iter().map(|node| node.id);
     let brokers: BTreeSet<NodeId> =
-        running.chain(plan.partitions.iter().flat_map(|(_, replicas)| replicas).copied()).cold_collect();
+        running.chain(plan.partitions.iter().flat_map(|(_, replicas)| replicas).copied()).collect();
     say!("Clearing broker-level throttles on broker{} {}", plural(brokers.len()), joined(&brokers, ","));
     for broker in brokers {
         change(admin, ResourceType::Broker, broker, &BROKER_RATES, &[]).await?;

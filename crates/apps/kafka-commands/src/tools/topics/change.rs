@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::admin::{Admin, Effect, NewPartitions, NewTopic};
 use config::{KeyType, TopicKey, Valid};
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId};
 
 use super::existing;
 use crate::exception::{Outcome, Stop, all, failed, illegal};
@@ -61,7 +61,7 @@ pub(super) async fn add_partitions(admin: &Admin, options: &Options) -> Outcome 
         let of_new = assignments.iter().skip(topic.partitions.len()).cloned().collect();
         (name, NewPartitions { total, assignments: (!assignments.is_empty()).then_some(of_new) })
     });
-    all(admin.add_partitions(&added.cold_collect(), Effect::Apply).await?).map(drop)
+    all(admin.add_partitions(&added.collect(), Effect::Apply).await?).map(drop)
 }
 
 pub(super) async fn delete(admin: &Admin, options: &Options) -> Outcome {

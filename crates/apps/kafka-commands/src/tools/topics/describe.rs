@@ -6,7 +6,7 @@ use client::admin::{
     Admin, ConfigEntry, ConfigResource, ConfigSource, PartitionDescription, Reassignment, ResourceType,
     TopicDescription,
 };
-use types::{ColdSort, ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::{REPORTS, existing};
 use crate::exception::{Exception, Outcome, Stop, all, illegal};
@@ -80,7 +80,7 @@ async fn reassignments(admin: &Admin) -> Outcome<BTreeMap<TopicPartition, Reassi
 
 fn print(options: &Options, topic: &TopicDescription, configs: &[ConfigEntry], partitions: &[Partition<'_>]) {
     let mut own: Vec<_> = configs.iter().filter(|entry| entry.source != ConfigSource::Default).collect();
-    own.cold_sort_by_key(|entry| &entry.name);
+    own.sort_by_key(|entry| &entry.name);
     let (is_report, only_overrides) = (options.count(&REPORTS) > 0, options.has("topics-with-overrides"));
     if !(is_report || only_overrides && own.is_empty()) {
         let id = if topic.id.is_zero() { String::new() } else { format!("\tTopicId: {}", topic.id) };

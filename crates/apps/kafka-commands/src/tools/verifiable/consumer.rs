@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::ClientError;
 use client::consumer::{Callback, Consumer, OffsetAndMetadata, PartitionRecords, RebalanceListener};
 use config::Properties;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use super::{array, at, event, json, object};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
@@ -175,7 +175,7 @@ impl Reader {
 /// Commits an offset, and prints the result. Only a fenced member ends.
 async fn commit(consumer: &Consumer, partition: &TopicPartition, next: Offset) -> Result<(), ClientError> {
     let offsets = ("offsets", array([object(&at(partition, &[("offset", json(next.0))]))]));
-    match consumer.commit_sync(once((partition.clone(), OffsetAndMetadata::at(next))).cold_collect()).await {
+    match consumer.commit_sync(once((partition.clone(), OffsetAndMetadata::at(next))).collect()).await {
         Ok(()) => event("offsets_committed", &[offsets, ("success", json(true))]),
         Err(error) if error.code() == Some(ErrorCode::FencedInstanceId) => return Err(error),
         Err(error) => event(

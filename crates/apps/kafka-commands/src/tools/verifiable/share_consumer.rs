@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareRecord};
 use config::Properties;
-use types::{ColdCollect, TopicPartition};
+use types::TopicPartition;
 
 use super::{array, at, event, json, object};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
@@ -137,7 +137,7 @@ async fn set_reset(options: &Options, properties: Properties) -> Outcome {
         };
         let changes =
             once((ConfigResource::new(ResourceType::Group, options.text("group-id")?), vec![change]))
-                .cold_collect();
+                .collect();
         all(connect::admin_with(options, properties)?
             .incremental_alter_configs(&changes, Effect::Apply)
             .await?)?;

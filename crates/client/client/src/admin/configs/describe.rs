@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use protocol::messages::describe_configs_request::{DescribeConfigsRequest, DescribeConfigsResource};
 use protocol::messages::describe_configs_response::DescribeConfigsResourceResult;
-use types::ColdCollect;
 
 use super::{ConfigResource, ResourceType};
 use crate::admin::ask::Target;
@@ -189,7 +188,7 @@ impl Admin {
             let entry = result.configs.into_iter().find(|entry| entry.name == key)?;
             Some((result.resource_name, entry.value?))
         });
-        Ok(values.cold_collect())
+        Ok(values.collect())
     }
 
     /// The earlier name of [`Admin::topic_config_values`].

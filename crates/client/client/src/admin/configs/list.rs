@@ -2,7 +2,6 @@
 
 use protocol::Request;
 use protocol::messages::list_config_resources_request::ListConfigResourcesRequest;
-use types::ColdSort;
 
 use super::{ConfigResource, ResourceType};
 use crate::admin::ask::Target;
@@ -32,7 +31,7 @@ impl Admin {
                 Some(ConfigResource::new(ResourceType::of(found.resource_type)?, found.resource_name))
             })
             .collect();
-        resources.cold_sort();
+        resources.sort();
         Ok(resources)
     }
 }

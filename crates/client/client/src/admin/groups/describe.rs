@@ -7,7 +7,7 @@ use protocol::messages::consumer_group_describe_response::{self, ConsumerGroupDe
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use protocol::records::consumer_protocol_assignment::ConsumerProtocolAssignment;
-use types::{ColdSort, ErrorCode, NodeId, PartitionIndex};
+use types::{ErrorCode, NodeId, PartitionIndex};
 
 use super::coordinator::{group_outcome, no_such_group, not_answered};
 use crate::admin::concurrently::{concurrently, each};
@@ -215,11 +215,11 @@ impl From<consumer_group_describe_response::Member> for GroupMember {
 fn named(assignment: consumer_group_describe_response::Assignment) -> Vec<(String, Vec<PartitionIndex>)> {
     let topics = assignment.topic_partitions.into_iter().map(|topic| {
         let mut partitions: Vec<PartitionIndex> = topic.partitions.into_iter().map(PartitionIndex).collect();
-        partitions.cold_sort();
+        partitions.sort();
         (topic.topic_name, partitions)
     });
     let mut topics: Vec<_> = topics.collect();
-    topics.cold_sort();
+    topics.sort();
     topics
 }
 
@@ -262,6 +262,6 @@ fn assignment(member: &DescribedGroupMember) -> Vec<(String, Vec<PartitionIndex>
         .into_iter()
         .map(|topic| (topic.topic, topic.partitions.into_iter().map(PartitionIndex).collect()))
         .collect();
-    topics.cold_sort();
+    topics.sort();
     topics
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use protocol::messages::list_groups_request::ListGroupsRequest;
 use protocol::messages::list_groups_response::ListGroupsResponse;
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use crate::admin::ask::RESTART_TIME;
 use crate::admin::{Admin, Outcomes};
@@ -127,6 +127,6 @@ impl Admin {
             });
             listed.collect()
         };
-        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(groups))).cold_collect())
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(groups))).collect())
     }
 }

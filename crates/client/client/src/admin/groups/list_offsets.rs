@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestGroup};
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use types::{ColdCollect, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicName, TopicPartition};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicName, TopicPartition};
 
 use super::coordinator::group_outcome;
 use crate::admin::ask::Target;
@@ -53,7 +53,7 @@ impl Admin {
         groups: &[String],
     ) -> Result<Outcomes<String, CommittedOffsets>, ClientError> {
         let mut answers = Vec::new();
-        let mut left: BTreeSet<&String> = groups.iter().cold_collect();
+        let mut left: BTreeSet<&String> = groups.iter().collect();
         if groups.len() >= BATCHED_MIN {
             for (group, offsets) in self.list_offsets_in_batches(groups).await {
                 left.remove(&group);

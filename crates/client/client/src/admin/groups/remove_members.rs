@@ -1,7 +1,6 @@
 //! LeaveGroup, for others.
 
 use protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
-use types::ColdCollect;
 
 use super::GroupMember;
 use super::coordinator::group_outcome;
@@ -43,6 +42,6 @@ impl Admin {
             let code = result.map_or(0, |result| result.error_code);
             (member.member_id.clone(), group_outcome(group, code, None, "READ"))
         });
-        Ok(outcomes.cold_collect())
+        Ok(outcomes.collect())
     }
 }

@@ -14,7 +14,7 @@ use protocol::messages::describe_share_group_offsets_request::{
 };
 use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
 use protocol::messages::share_group_describe_response::Member;
-use types::{ColdCollect, ColdSort, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
+use types::{LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
 use super::coordinator::{group_outcome, not_answered};
 use super::describe::{GroupDescription, GroupEpochs, GroupMember, MemberTarget};
@@ -142,7 +142,7 @@ impl Admin {
         )
         .await
         .into_iter()
-        .cold_collect()
+        .collect()
     }
 
     /// Lets a share group without members start at these offsets: all records from there on are delivered again. The group is created
@@ -221,7 +221,7 @@ impl Admin {
             );
             (it.topic_name, result)
         });
-        Ok(results.cold_collect())
+        Ok(results.collect())
     }
 }
 
@@ -229,11 +229,11 @@ impl Admin {
 fn member(member: Member) -> GroupMember {
     let topics = member.assignment.topic_partitions.into_iter();
     let sorted = |indexes: Vec<i32>| {
-        indexes.into_iter().cold_collect::<BTreeSet<_>>().into_iter().map(PartitionIndex).collect()
+        indexes.into_iter().collect::<BTreeSet<_>>().into_iter().map(PartitionIndex).collect()
     };
     let mut assignment: Vec<(String, Vec<PartitionIndex>)> =
         topics.map(|topic| (topic.topic_name, sorted(topic.partitions))).collect();
-    assignment.cold_sort();
+    assignment.sort();
     GroupMember {
         member_id: member.member_id,
         instance_id: None,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use protocol::messages::streams_group_describe_response as wire;
-use types::{ColdCollect, Offset, PartitionIndex};
+use types::{Offset, PartitionIndex};
 
 /// A task: a subtopology, for one partition of each topic that it reads. It is shown as in Kafka Streams: `0_3`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,7 +78,7 @@ pub(super) fn member(member: wire::Member) -> StreamsMember {
         topology_epoch: member.topology_epoch,
         process_id: member.process_id,
         endpoint: member.user_endpoint.map(|it| (it.host, it.port)),
-        client_tags: member.client_tags.into_iter().map(|it| (it.key, it.value)).cold_collect(),
+        client_tags: member.client_tags.into_iter().map(|it| (it.key, it.value)).collect(),
         task_offsets: offsets(&member.task_offsets),
         task_end_offsets: offsets(&member.task_end_offsets),
         assignment: assignment(&member.assignment),
@@ -88,14 +88,12 @@ pub(super) fn member(member: wire::Member) -> StreamsMember {
 }
 
 fn offsets(offsets: &[wire::TaskOffset]) -> BTreeMap<StreamsTask, Offset> {
-    offsets.iter().map(|it| (task(&it.subtopology_id, it.partition), Offset(it.offset))).cold_collect()
+    offsets.iter().map(|it| (task(&it.subtopology_id, it.partition), Offset(it.offset))).collect()
 }
 
 fn assignment(assignment: &wire::Assignment) -> StreamsAssignment {
     let tasks = |ids: &[wire::TaskIds]| {
-        ids.iter()
-            .flat_map(|it| it.partitions.iter().map(|index| task(&it.subtopology_id, *index)))
-            .cold_collect()
+        ids.iter().flat_map(|it| it.partitions.iter().map(|index| task(&it.subtopology_id, *index))).collect()
     };
     StreamsAssignment {
         active: tasks(&assignment.active_tasks),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use protocol::messages::streams_group_describe_response as wire;
-use types::{ColdCollect, TopicPartition};
+use types::TopicPartition;
 
 use super::streams_members::StreamsTask;
 
@@ -81,6 +81,6 @@ fn internal_topic(topic: wire::TopicInfo) -> StreamsInternalTopic {
         name: topic.name,
         partitions: (topic.partitions > 0).then_some(topic.partitions),
         replication_factor: (topic.replication_factor > 0).then_some(topic.replication_factor),
-        configs: topic.topic_configs.into_iter().map(|it| (it.key, it.value)).cold_collect(),
+        configs: topic.topic_configs.into_iter().map(|it| (it.key, it.value)).collect(),
     }
 }

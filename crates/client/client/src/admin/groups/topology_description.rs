@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use protocol::messages::streams_group_describe_response as wire;
-use types::ColdCollect;
 
 /// Whether the coordinator has returned the description of a topology.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,10 +124,10 @@ pub(super) fn stored_description(
 
 fn node(node: wire::TopologyDescriptionNode) -> Result<TopologyNode, String> {
     let kind = match node.node_type {
-        1 => TopologyNodeKind::Source(node.source_topics.into_iter().cold_collect()),
-        2 => TopologyNodeKind::Processor(node.stores.into_iter().cold_collect()),
+        1 => TopologyNodeKind::Source(node.source_topics.into_iter().collect()),
+        2 => TopologyNodeKind::Processor(node.stores.into_iter().collect()),
         3 => TopologyNodeKind::Sink(node.sink_topic),
         unknown => return Err(format!("the node {} has the unknown type {unknown}", node.name)),
     };
-    Ok(TopologyNode { name: node.name, kind, successors: node.successors.into_iter().cold_collect() })
+    Ok(TopologyNode { name: node.name, kind, successors: node.successors.into_iter().collect() })
 }

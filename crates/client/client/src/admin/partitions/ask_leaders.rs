@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, NodeId, TopicName, TopicPartition};
+use types::{ErrorCode, NodeId, TopicName, TopicPartition};
 
 use crate::admin::ask::{Target, passes};
 use crate::admin::concurrently::concurrently;
@@ -25,7 +25,7 @@ impl Admin {
         outcomes: impl Fn(R::Response) -> Vec<(TopicPartition, Result<T, ClientError>)>,
     ) -> Result<Outcomes<TopicPartition, T>, ClientError> {
         let (mut retries, began) = (self.retry_timer(), Instant::now());
-        let mut left: BTreeSet<TopicPartition> = partitions.into_iter().cold_collect();
+        let mut left: BTreeSet<TopicPartition> = partitions.into_iter().collect();
         let mut settled: Outcomes<TopicPartition, T> = Outcomes::new();
         loop {
             let mut again = BTreeMap::new();
@@ -38,7 +38,7 @@ impl Admin {
                 let told =
                     |error: &ClientError| partitions.iter().map(|it| (it.clone(), error.clone())).collect();
                 let mut answered: BTreeMap<_, _> = match answer {
-                    Ok(answer) => outcomes(answer).into_iter().cold_collect(),
+                    Ok(answer) => outcomes(answer).into_iter().collect(),
                     Err(error) if error.is_retriable() => {
                         let failed: Vec<_> = told(&error);
                         again.extend(failed);
@@ -46,10 +46,9 @@ impl Admin {
                     }
                     // If no partition has succeeded so far, the whole call fails.
                     Err(error) if settled.values().all(Result::is_err) => return Err(error),
-                    Err(error) => told(&error)
-                        .into_iter()
-                        .map(|(partition, error)| (partition, Err(error)))
-                        .cold_collect(),
+                    Err(error) => {
+                        told(&error).into_iter().map(|(partition, error)| (partition, Err(error))).collect()
+                    }
                 };
                 for partition in partitions {
                     let outcome = answered.remove(&partition);
@@ -69,7 +68,7 @@ impl Admin {
             }
             // The leader may have changed. An error is only logged, because the next attempt will fail with
             // it.
-            let topics: BTreeSet<_> = left.iter().map(|partition| partition.topic.clone()).cold_collect();
+            let topics: BTreeSet<_> = left.iter().map(|partition| partition.topic.clone()).collect();
             let topics: Vec<_> = topics.into_iter().collect();
             if let Err(error) = self.client().refresh(&topics, AutoCreate::Forbidden).await {
                 tracing::debug!(%error, "metadata not refreshed");
@@ -130,13 +129,13 @@ impl Admin {
             known.topics.get(&it.topic).is_none_or(|topic| topic.partition(it.partition).is_none())
         };
         let unknown: BTreeSet<TopicName> =
-            partitions.iter().filter(is_unknown).map(|it| it.topic.clone()).cold_collect();
+            partitions.iter().filter(is_unknown).map(|it| it.topic.clone()).collect();
         let unknown = Vec::from_iter(unknown);
         if unknown.is_empty() {
             return Ok(BTreeMap::new());
         }
         let ask = || self.client().refresh_topics(&unknown, AutoCreate::Forbidden);
-        Ok(self.retry_timer().retry(ask).await?.into_iter().cold_collect())
+        Ok(self.retry_timer().retry(ask).await?.into_iter().collect())
     }
 }
 

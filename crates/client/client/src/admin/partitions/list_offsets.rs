@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use protocol::messages::list_offsets_request::ListOffsetsRequest;
-use types::{ColdCollect, LeaderEpoch, NodeId, Offset, TopicPartition};
+use types::{LeaderEpoch, NodeId, Offset, TopicPartition};
 
 use crate::admin::ask::Target;
 use crate::admin::concurrently::concurrently;
@@ -93,6 +93,6 @@ impl Admin {
             });
         }
         let answers = concurrently(asked).await;
-        leaders.keys().copied().zip(answers).cold_collect()
+        leaders.keys().copied().zip(answers).collect()
     }
 }

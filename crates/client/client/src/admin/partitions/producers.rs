@@ -2,7 +2,7 @@
 
 use protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
 use protocol::messages::describe_producers_response::DescribeProducersResponse;
-use types::{ColdCollect, NodeId, Offset, PartitionIndex, TopicPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
 use super::ask_leaders::by_topic;
 use crate::admin::ask::Target;
@@ -74,7 +74,7 @@ impl Admin {
         partitions: &[TopicPartition],
     ) -> Result<Outcomes<TopicPartition, Vec<ProducerDescription>>, ClientError> {
         let answer = self.ask(Target::Node(node), &request(partitions), |_| 0).await?;
-        Ok(outcomes(answer).into_iter().cold_collect())
+        Ok(outcomes(answer).into_iter().collect())
     }
 }
 

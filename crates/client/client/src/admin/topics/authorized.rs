@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use protocol::Request;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponseTopic;
-use types::ColdCollect;
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, whole};
@@ -27,7 +26,7 @@ impl Admin {
             self.topics_with_operations(names).await?.into_iter().filter(|topic| topic.error_code == 0);
         Ok(found
             .filter_map(|it| Some((it.name?, u32::try_from(it.topic_authorized_operations).ok()?)))
-            .cold_collect())
+            .collect())
     }
 
     /// Same as [`Self::authorized_topic_operations`], with a result for every name, whether a topic has this
@@ -43,7 +42,7 @@ impl Admin {
         let topics = self.topics_with_operations(names).await?.into_iter();
         Ok(topics
             .filter_map(|it| Some((it.name?, u32::try_from(it.topic_authorized_operations).unwrap_or(0))))
-            .cold_collect())
+            .collect())
     }
 
     async fn topics_with_operations(

@@ -3,7 +3,7 @@
 use protocol::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
 };
-use types::{ColdCollect, NodeId, Uuid};
+use types::{NodeId, Uuid};
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Effect, Outcomes, outcome};
@@ -90,7 +90,7 @@ impl Admin {
             });
             (topic.name, created)
         });
-        Ok(outcomes.cold_collect())
+        Ok(outcomes.collect())
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use protocol::messages::create_partitions_request::{
     CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic,
 };
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Effect, Outcomes, outcome};
@@ -36,7 +36,7 @@ impl Admin {
     ) -> Result<Outcomes<String, ()>, ClientError> {
         let anywhere = |count: &i32| NewPartitions { total: *count, assignments: None };
         let topics = counts.iter().map(|(name, count)| (name.clone(), anywhere(count)));
-        self.add_partitions(&topics.cold_collect(), effect).await
+        self.add_partitions(&topics.collect(), effect).await
     }
 
     /// Same as [`Admin::create_partitions`], but the replicas of the new partitions can be chosen.
@@ -92,6 +92,6 @@ impl Admin {
             let grown = outcome(&topic.name, topic.error_code, topic.error_message, "ALTER");
             (topic.name, grown)
         });
-        Ok(outcomes.cold_collect())
+        Ok(outcomes.collect())
     }
 }

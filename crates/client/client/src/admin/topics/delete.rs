@@ -2,7 +2,6 @@
 
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
 use protocol::messages::delete_topics_response::DeleteTopicsResponse;
-use types::ColdCollect;
 
 use crate::admin::ask::Target;
 use crate::admin::features::NodeVersions;
@@ -43,6 +42,6 @@ impl Admin {
             let deleted = outcome(&name, topic.error_code, topic.error_message, "DELETE");
             (name, deleted)
         });
-        Ok(outcomes.cold_collect())
+        Ok(outcomes.collect())
     }
 }

@@ -9,7 +9,7 @@ use protocol::messages::describe_topic_partitions_request::{
 use protocol::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponsePartition;
-use types::{ColdCollect, ColdSort, LeaderEpoch, NodeId, PartitionIndex, TopicPartition, Uuid};
+use types::{LeaderEpoch, NodeId, PartitionIndex, TopicPartition, Uuid};
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Outcomes, outcome};
@@ -140,7 +140,7 @@ impl Admin {
 
     async fn describe_by_pages(&self, names: &[String], page: i32) -> Result<DescribedTopics, ClientError> {
         let mut names = names.to_vec();
-        names.cold_sort();
+        names.sort();
         names.dedup();
         let mut described = DescribedTopics::default();
         // The request for each page repeats its names, so all names in one request would cost their number squared.
@@ -228,13 +228,13 @@ impl Admin {
             let description = outcome(&name, topic.error_code, None, "DESCRIBE").map(|()| {
                 let mut partitions: Vec<_> =
                     topic.partitions.into_iter().map(PartitionDescription::from).collect();
-                partitions.cold_sort_by_key(|partition: &PartitionDescription| partition.index);
+                partitions.sort_by_key(|partition: &PartitionDescription| partition.index);
                 let (id, is_internal) = (topic.topic_id, topic.is_internal);
                 TopicDescription { name: name.clone(), id, is_internal, partitions }
             });
             (name, description)
         });
-        Ok(described.cold_collect())
+        Ok(described.collect())
     }
 }
 

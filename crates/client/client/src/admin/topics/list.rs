@@ -2,7 +2,7 @@
 
 use protocol::Request;
 use protocol::messages::metadata_request::MetadataRequest;
-use types::{ColdSort, Uuid};
+use types::Uuid;
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, whole};
@@ -47,7 +47,7 @@ impl Admin {
                 replication_factor: topic.partitions.first().map_or(0, |first| first.replica_nodes.len()),
             })
             .collect();
-        topics.cold_sort_by(|left, right| left.name.cmp(&right.name));
+        topics.sort_by(|left, right| left.name.cmp(&right.name));
         Ok(topics)
     }
 }

@@ -3,7 +3,7 @@
 use protocol::Request;
 use protocol::messages::describe_transactions_request::DescribeTransactionsRequest;
 use protocol::messages::describe_transactions_response::{DescribeTransactionsResponse, TransactionState};
-use types::{ColdSort, NodeId, TopicPartition};
+use types::{NodeId, TopicPartition};
 
 use crate::admin::concurrently::{concurrently, each};
 use crate::admin::coordinator::CoordinatorKey;
@@ -101,7 +101,7 @@ fn description(found: TransactionState, coordinator: NodeId) -> TransactionDescr
         topic.partitions.iter().map(|index| TopicPartition::new(topic.topic.as_str(), *index))
     });
     let mut partitions: Vec<TopicPartition> = partitions.collect();
-    partitions.cold_sort();
+    partitions.sort();
     TransactionDescription {
         coordinator,
         partitions,

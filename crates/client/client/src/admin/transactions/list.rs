@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use protocol::messages::list_transactions_request::ListTransactionsRequest;
 use protocol::messages::list_transactions_response::ListTransactionsResponse;
-use types::{ColdCollect, NodeId};
+use types::NodeId;
 
 use crate::admin::ask::RESTART_TIME;
 use crate::admin::{Admin, Outcomes};
@@ -116,6 +116,6 @@ impl Admin {
             listed.collect()
         };
         let listed = answers.into_iter().map(|(node, answer)| (node, answer.map(|it| listings(node, it))));
-        Ok(listed.cold_collect())
+        Ok(listed.collect())
     }
 }

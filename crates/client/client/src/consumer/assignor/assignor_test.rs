@@ -1,8 +1,10 @@
 //! Compares the assignors with Kafka's own for the same groups, and checks the rules that hold for every
 //! assignment.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use proptest::prelude::*;
-use types::{SortedMap, SortedSet, TopicPartition};
+use types::TopicPartition;
 
 use super::*;
 
@@ -57,7 +59,7 @@ fn assign(assignor: Assignor, members: &Members, counts: &PartitionCounts) -> As
     assignor.assign(members, &counts.iter().map(of).collect())
 }
 
-fn sorted(assignment: Assignment) -> SortedMap<String, SortedSet<TopicPartition>> {
+fn sorted(assignment: Assignment) -> BTreeMap<String, BTreeSet<TopicPartition>> {
     assignment.into_iter().map(|(id, partitions)| (id, partitions.into_iter().collect())).collect()
 }
 
@@ -136,7 +138,7 @@ const ALL: [Assignor; 4] =
     [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
 
 /// All partitions of subscribed topics, each once.
-fn readable(members: &Members, counts: &PartitionCounts) -> SortedSet<TopicPartition> {
+fn readable(members: &Members, counts: &PartitionCounts) -> BTreeSet<TopicPartition> {
     let is_read = |topic: &TopicName| members.values().any(|member| member.topics.contains(topic));
     let read = counts.iter().filter(|(topic, _)| is_read(topic));
     partitions_of(read.map(|(topic, count)| (topic, *count))).into_iter().collect()
@@ -163,7 +165,7 @@ proptest! {
                 prop_assert!(assigned.iter().all(|each| members[id].topics.contains(&each.topic)), "{assignor:?}");
             }
             let all: Vec<_> = assignment.into_values().flatten().collect();
-            let once: SortedSet<_> = all.iter().cloned().collect();
+            let once: BTreeSet<_> = all.iter().cloned().collect();
             prop_assert_eq!(all.len(), once.len(), "{:?}", assignor);
             prop_assert_eq!(once, readable(&members, &counts), "{:?}", assignor);
         }
@@ -199,7 +201,7 @@ proptest! {
                     prop_assert!(!assigned.iter().any(|each| had.owned.contains(each)), "{} took from {}", id, other);
                 }
             }
-            let all: SortedSet<_> = next.values().flatten().cloned().collect();
+            let all: BTreeSet<_> = next.values().flatten().cloned().collect();
             at_rest = all == readable(&group, &counts);
             group = owning(&group, &next, generation);
             if at_rest {
@@ -211,7 +213,7 @@ proptest! {
 
     #[test]
     fn whoever_reads_the_same_gets_the_same_number((members, counts) in groups()) {
-        let topics: SortedSet<TopicName> = counts.keys().cloned().collect();
+        let topics: BTreeSet<TopicName> = counts.keys().cloned().collect();
         let mut members = members;
         members.values_mut().for_each(|member| member.topics = topics.clone());
         for assignor in [Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky] {
@@ -331,7 +333,7 @@ proptest! {
         let topics: Offered = counts
             .iter()
             .map(|(name, count)| {
-                let racks = (0..*count).map(|_| SortedSet::from([place(), place()]));
+                let racks = (0..*count).map(|_| BTreeSet::from([place(), place()]));
                 let racks = racks.map(|racks| racks.into_iter().filter(|rack| !rack.is_empty()).collect());
                 (name.clone(), OfferedTopic { count: *count, racks: racks.collect() })
             })
@@ -340,7 +342,7 @@ proptest! {
             let assignment = assignor.assign(&near, &topics);
             prop_assert!(assignment.keys().eq(members.keys()));
             let all: Vec<_> = assignment.values().flatten().cloned().collect();
-            let once: SortedSet<_> = all.iter().cloned().collect();
+            let once: BTreeSet<_> = all.iter().cloned().collect();
             prop_assert_eq!(all.len(), once.len(), "{:?}", assignor);
             prop_assert_eq!(once, readable(&members, &counts), "{:?}", assignor);
             if assignor != Assignor::Range {

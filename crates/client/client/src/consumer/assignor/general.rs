@@ -2,7 +2,9 @@
 //! partitions go to the member with the fewest, and then partitions move as long as this improves the
 //! balance.
 
-use types::{ColdSort, SortedMap, SortedSet, TopicName, TopicPartition};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{TopicName, TopicPartition};
 
 use super::partition_movements::PartitionMovements;
 use super::racks::Racks;
@@ -15,9 +17,9 @@ pub(super) fn assign(
     counts: &PartitionCounts,
     racks: Option<&Racks<'_>>,
     ownership: Ownership,
-    previous: &SortedMap<&str, Previous>,
+    previous: &BTreeMap<&str, Previous>,
 ) -> Assignment {
-    let mut readers: SortedMap<TopicName, Vec<String>> = SortedMap::new();
+    let mut readers: BTreeMap<TopicName, Vec<String>> = BTreeMap::new();
     for (id, member) in members {
         for topic in member.topics.iter().filter(|topic| counts.contains_key(*topic)) {
             readers.entry(topic.clone()).or_default().push(id.clone());
@@ -35,8 +37,8 @@ pub(super) fn assign(
         readers,
         topics,
         assignment: ownership.owned,
-        owners: SortedMap::new(),
-        by_size: SortedSet::new(),
+        owners: BTreeMap::new(),
+        by_size: BTreeSet::new(),
         former: former_owners(ownership.newest_generation, previous),
         movements: PartitionMovements::default(),
     };
@@ -47,9 +49,9 @@ pub(super) fn assign(
 /// The owner of each partition before the newest generation.
 fn former_owners(
     newest_generation: i32,
-    previous: &SortedMap<&str, Previous>,
-) -> SortedMap<TopicPartition, String> {
-    let mut former: SortedMap<TopicPartition, (i32, &str)> = SortedMap::new();
+    previous: &BTreeMap<&str, Previous>,
+) -> BTreeMap<TopicPartition, String> {
+    let mut former: BTreeMap<TopicPartition, (i32, &str)> = BTreeMap::new();
     for (id, had) in previous {
         let generation = had.generation.unwrap_or(NO_GENERATION);
         if generation >= newest_generation {
@@ -69,14 +71,14 @@ struct Balance<'a> {
     counts: &'a PartitionCounts,
     racks: Option<&'a Racks<'a>>,
     /// The subscribed members of each topic.
-    readers: SortedMap<TopicName, Vec<String>>,
+    readers: BTreeMap<TopicName, Vec<String>>,
     /// The topics of each member.
-    topics: SortedMap<String, SortedSet<TopicName>>,
+    topics: BTreeMap<String, BTreeSet<TopicName>>,
     assignment: Assignment,
-    owners: SortedMap<TopicPartition, String>,
+    owners: BTreeMap<TopicPartition, String>,
     /// The members whose assignment can change, with their number of partitions, the smallest first.
-    by_size: SortedSet<(usize, String)>,
-    former: SortedMap<TopicPartition, String>,
+    by_size: BTreeSet<(usize, String)>,
+    former: BTreeMap<TopicPartition, String>,
     movements: PartitionMovements,
 }
 
@@ -139,7 +141,7 @@ impl Balance<'_> {
     fn partitions_in_order(&self) -> Vec<TopicPartition> {
         let mut topics: Vec<(&TopicName, usize)> =
             self.counts.iter().map(|(topic, count)| (topic, *count)).collect();
-        topics.cold_sort_by_key(|(topic, _)| (self.readers[*topic].len(), *topic));
+        topics.sort_by_key(|(topic, _)| (self.readers[*topic].len(), *topic));
         partitions_of(topics.into_iter())
     }
 

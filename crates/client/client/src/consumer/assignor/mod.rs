@@ -13,9 +13,9 @@ mod round_robin;
 mod sticky;
 mod user_data;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use types::{ColdSort, SortedMap, SortedSet, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use crate::metadata::TopicMetadata;
 use racks::Racks;
@@ -43,7 +43,7 @@ pub enum Assignor {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MemberSubscription {
     pub(crate) instance_id: Option<String>,
-    pub(crate) topics: SortedSet<TopicName>,
+    pub(crate) topics: BTreeSet<TopicName>,
     /// The partitions that the member owns.
     pub(crate) owned: Vec<TopicPartition>,
     /// The generation in which it got these partitions; `None` if its version of the subscription does not
@@ -56,10 +56,10 @@ pub(crate) struct MemberSubscription {
 }
 
 /// The members by member id.
-pub(crate) type Members = SortedMap<String, MemberSubscription>;
+pub(crate) type Members = BTreeMap<String, MemberSubscription>;
 
 /// The topics whose partitions are assigned. Topics that do not exist are omitted.
-pub(crate) type Offered = SortedMap<TopicName, OfferedTopic>;
+pub(crate) type Offered = BTreeMap<TopicName, OfferedTopic>;
 
 /// The partitions of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -77,10 +77,10 @@ impl From<&TopicMetadata> for OfferedTopic {
 }
 
 /// The number of partitions of each topic.
-type PartitionCounts = SortedMap<TopicName, usize>;
+type PartitionCounts = BTreeMap<TopicName, usize>;
 
 /// The partitions of each member.
-pub(crate) type Assignment = SortedMap<String, Vec<TopicPartition>>;
+pub(crate) type Assignment = BTreeMap<String, Vec<TopicPartition>>;
 
 impl Assignor {
     /// The name in the protocol, such as `range`.
@@ -107,7 +107,7 @@ impl Assignor {
 
     /// Computes the assignment. Every member has an entry in it.
     pub(crate) fn assign(self, members: &Members, offered: &Offered) -> Assignment {
-        let subscribed: SortedSet<&TopicName> = members.values().flat_map(|member| &member.topics).collect();
+        let subscribed: BTreeSet<&TopicName> = members.values().flat_map(|member| &member.topics).collect();
         let offered: Offered = offered
             .iter()
             .filter(|(name, topic)| topic.count > 0 && subscribed.contains(name))
@@ -128,7 +128,7 @@ impl Assignor {
 /// The member ids in Kafka's order: static members by instance id, then the others by member id.
 fn in_order<'a>(members: impl Iterator<Item = (&'a String, &'a MemberSubscription)>) -> Vec<&'a str> {
     let mut members: Vec<_> = members.collect();
-    members.cold_sort_by_key(|(id, member)| (member.instance_id.is_none(), &member.instance_id, *id));
+    members.sort_by_key(|(id, member)| (member.instance_id.is_none(), &member.instance_id, *id));
     members.into_iter().map(|(id, _)| id.as_str()).collect()
 }
 

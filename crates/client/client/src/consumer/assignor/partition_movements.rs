@@ -1,15 +1,17 @@
 //! Stores which partitions have moved between which members during one computation. This avoids that two
 //! partitions of a topic are exchanged between two members, when moving neither has the same effect.
 
-use types::{SortedMap, SortedSet, TopicName, TopicPartition};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{TopicName, TopicPartition};
 
 /// The old and the new owner.
 type Pair = (String, String);
 
 #[derive(Default)]
 pub(super) struct PartitionMovements {
-    by_partition: SortedMap<TopicPartition, Pair>,
-    by_topic: SortedMap<TopicName, SortedMap<Pair, SortedSet<TopicPartition>>>,
+    by_partition: BTreeMap<TopicPartition, Pair>,
+    by_topic: BTreeMap<TopicName, BTreeMap<Pair, BTreeSet<TopicPartition>>>,
 }
 
 impl PartitionMovements {
@@ -32,7 +34,7 @@ impl PartitionMovements {
         let Some(pairs) = self.by_topic.get(&partition.topic) else { return partition.clone() };
         let from = self.by_partition.get(partition).map_or(from, |(origin, _)| origin.as_str());
         let reverse = (to.to_owned(), from.to_owned());
-        pairs.get(&reverse).and_then(SortedSet::first).unwrap_or(partition).clone()
+        pairs.get(&reverse).and_then(BTreeSet::first).unwrap_or(partition).clone()
     }
 
     fn forget(&mut self, partition: &TopicPartition) -> Option<Pair> {

@@ -1,9 +1,9 @@
 //! The sticky assignment for members with the same subscription: all get the same number of partitions, or
 //! some get one more.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use types::{ColdSort, SortedMap, SortedSet, TopicPartition};
+use types::TopicPartition;
 
 use super::racks::Racks;
 use super::sticky::{Ownership, Transfers};
@@ -24,7 +24,7 @@ pub(super) fn assign(
         with_most_max: all.len() % members,
         below_least: Vec::new(),
         at_least: VecDeque::new(),
-        given_up: SortedMap::new(),
+        given_up: BTreeMap::new(),
         assignment: Assignment::new(),
     };
     for (member, owned) in &ownership.owned {
@@ -35,14 +35,14 @@ pub(super) fn assign(
         shares.given_up.extend(far.into_iter().map(|partition| (partition, member.clone())));
         shares.keep(member, &near, &ownership.disputed);
     }
-    let kept: SortedSet<&TopicPartition> = shares.assignment.values().flatten().collect();
+    let kept: BTreeSet<&TopicPartition> = shares.assignment.values().flatten().collect();
     let mut free: Vec<TopicPartition> =
         all.into_iter().filter(|partition| !kept.contains(partition)).collect();
-    shares.below_least.cold_sort();
-    shares.at_least.make_contiguous().cold_sort();
+    shares.below_least.sort();
+    shares.at_least.make_contiguous().sort();
     let mut dealt = Vec::with_capacity(free.len());
     if let Some(racks) = racks {
-        free.cold_sort_by_key(|partition| racks.near(partition));
+        free.sort_by_key(|partition| racks.near(partition));
         shares.deal_near(&mut free, racks, &mut dealt);
     }
     shares.deal(free, &mut dealt);
@@ -69,16 +69,16 @@ struct Shares {
     /// Members with `least` partitions, which may get one more.
     at_least: VecDeque<String>,
     /// Partitions that their owners could not keep, with these owners.
-    given_up: SortedMap<TopicPartition, String>,
+    given_up: BTreeMap<TopicPartition, String>,
     assignment: Assignment,
 }
 
 impl Shares {
     /// Lets a member keep the partitions that it owns, up to its quota.
-    fn keep(&mut self, member: &str, owned: &[TopicPartition], disputed: &SortedSet<TopicPartition>) {
+    fn keep(&mut self, member: &str, owned: &[TopicPartition], disputed: &BTreeSet<TopicPartition>) {
         let mut owned: Vec<TopicPartition> =
             owned.iter().filter(|partition| !disputed.contains(partition)).cloned().collect();
-        owned.cold_sort_by(|left, right| (left.partition, &left.topic).cmp(&(right.partition, &right.topic)));
+        owned.sort_by(|left, right| (left.partition, &left.topic).cmp(&(right.partition, &right.topic)));
         let quota = if owned.len() < self.least {
             self.below_least.push(member.to_owned());
             owned.len()

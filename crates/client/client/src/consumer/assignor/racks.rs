@@ -1,13 +1,15 @@
 //! Finds the members that are near a partition (KIP-881): a broker in the rack `client.rack` has a replica of
 //! it.
 
-use types::{SortedMap, SortedSet, TopicName, TopicPartition};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::{TopicName, TopicPartition};
 
 use super::{Members, Offered};
 
 /// The racks of the members and of the replicas, if they matter for the assignment.
 pub(super) struct Racks<'a> {
-    members: SortedMap<&'a str, &'a str>,
+    members: BTreeMap<&'a str, &'a str>,
     offered: &'a Offered,
 }
 
@@ -15,7 +17,7 @@ pub(super) struct Racks<'a> {
 pub(super) fn of_members<'a>(
     ids: impl Iterator<Item = &'a str>,
     members: &'a Members,
-) -> SortedMap<&'a str, &'a str> {
+) -> BTreeMap<&'a str, &'a str> {
     let rack = |id: &'a str| {
         let rack = members.get(id)?.rack.as_deref().filter(|rack| !rack.is_empty())?;
         Some((id, rack))
@@ -26,15 +28,15 @@ pub(super) fn of_members<'a>(
 /// Whether racks matter for the assignment: at least one member is in a rack with replicas, and at least one
 /// partition does not have replicas in all racks.
 pub(super) fn matter<'a>(
-    members: &SortedMap<&str, &str>,
+    members: &BTreeMap<&str, &str>,
     topics: impl Iterator<Item = &'a TopicName> + Clone,
     offered: &Offered,
 ) -> bool {
     let partitions = topics.filter_map(|topic| offered.get(topic)).flat_map(|topic| {
-        (0..topic.count).map(|index| topic.racks.get(index).into_iter().flatten().collect::<SortedSet<_>>())
+        (0..topic.count).map(|index| topic.racks.get(index).into_iter().flatten().collect::<BTreeSet<_>>())
     });
-    let partitions: Vec<SortedSet<&String>> = partitions.collect();
-    let all: SortedSet<&str> = partitions.iter().flatten().map(|rack| rack.as_str()).collect();
+    let partitions: Vec<BTreeSet<&String>> = partitions.collect();
+    let all: BTreeSet<&str> = partitions.iter().flatten().map(|rack| rack.as_str()).collect();
     members.values().any(|rack| all.contains(rack)) && partitions.iter().any(|racks| racks.len() < all.len())
 }
 

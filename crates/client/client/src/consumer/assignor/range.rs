@@ -5,7 +5,9 @@
 //! Topics with the same members and the same number of partitions are assigned together if possible, so that
 //! a member gets the same partition numbers of all these topics.
 
-use types::{ColdSort, SortedMap, TopicName, TopicPartition};
+use std::collections::BTreeMap;
+
+use types::{TopicName, TopicPartition};
 
 use super::{Assignment, Members, Offered, in_order, racks};
 
@@ -15,7 +17,7 @@ pub(super) fn assign(members: &Members, offered: &Offered) -> Assignment {
         offered.keys().map(|topic| Sharing::new(topic, members, offered)).collect();
     let by_racks = topics.iter().any(|topic| topic.racks_matter);
     if by_racks {
-        let mut alike: SortedMap<(Vec<&str>, usize), Vec<&mut Sharing<'_>>> = SortedMap::new();
+        let mut alike: BTreeMap<(Vec<&str>, usize), Vec<&mut Sharing<'_>>> = BTreeMap::new();
         for topic in &mut topics {
             alike.entry((topic.readers.clone(), topic.count)).or_default().push(topic);
         }
@@ -29,7 +31,7 @@ pub(super) fn assign(members: &Members, offered: &Offered) -> Assignment {
     }
     topics.iter_mut().for_each(|topic| topic.give_ranges(&mut assignment, false));
     if by_racks {
-        assignment.values_mut().for_each(|assigned| assigned.cold_sort());
+        assignment.values_mut().for_each(|assigned| assigned.sort());
     }
     assignment
 }
@@ -59,11 +61,11 @@ struct Sharing<'a> {
     topic: &'a TopicName,
     count: usize,
     readers: Vec<&'a str>,
-    racks: SortedMap<&'a str, &'a str>,
+    racks: BTreeMap<&'a str, &'a str>,
     racks_matter: bool,
     offered: &'a Offered,
     free: Vec<usize>,
-    given: SortedMap<&'a str, usize>,
+    given: BTreeMap<&'a str, usize>,
     each: usize,
     /// The number of members that may still get one partition more than the others.
     extra: usize,

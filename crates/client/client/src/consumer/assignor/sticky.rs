@@ -5,7 +5,9 @@
 //! [`general`](super::general). If racks matter (KIP-881), members give up partitions without a replica in
 //! their rack, and free partitions go first to members in a rack with a replica.
 
-use types::{SortedMap, SortedSet, TopicPartition};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::TopicPartition;
 
 use super::racks::Racks;
 use super::user_data::{NO_GENERATION, Previous, of_cooperative};
@@ -16,12 +18,12 @@ use super::{Assignment, MemberSubscription, Members, PartitionCounts, general, q
 pub(super) struct Ownership {
     pub(super) owned: Assignment,
     /// Partitions that several members claim in the same generation.
-    pub(super) disputed: SortedSet<TopicPartition>,
+    pub(super) disputed: BTreeSet<TopicPartition>,
     pub(super) newest_generation: i32,
 }
 
 /// Partitions that move to another member, and this member.
-pub(super) type Transfers = SortedMap<TopicPartition, String>;
+pub(super) type Transfers = BTreeMap<TopicPartition, String>;
 
 /// Computes the assignment. The partitions that move are returned only if they are already known.
 pub(super) fn assign(
@@ -30,7 +32,7 @@ pub(super) fn assign(
     racks: Option<&Racks<'_>>,
     previous: impl Fn(&MemberSubscription) -> Previous,
 ) -> (Assignment, Option<Transfers>) {
-    let previous: SortedMap<&str, Previous> =
+    let previous: BTreeMap<&str, Previous> =
         members.iter().map(|(id, member)| (id.as_str(), previous(member))).collect();
     let ownership = ownership(members, counts, &previous);
     let mut topics = members.values().map(|member| &member.topics);
@@ -62,10 +64,10 @@ pub(super) fn assign_cooperatively(
 
 fn transfers_of(members: &Members, assignment: &Assignment) -> Transfers {
     let mut added = Transfers::new();
-    let mut revoked = SortedSet::new();
+    let mut revoked = BTreeSet::new();
     for (id, assigned) in assignment {
-        let owned: SortedSet<&TopicPartition> = members[id].owned.iter().collect();
-        let assigned: SortedSet<&TopicPartition> = assigned.iter().collect();
+        let owned: BTreeSet<&TopicPartition> = members[id].owned.iter().collect();
+        let assigned: BTreeSet<&TopicPartition> = assigned.iter().collect();
         added.extend(assigned.difference(&owned).map(|partition| ((*partition).clone(), id.clone())));
         revoked.extend(owned.difference(&assigned).map(|partition| (*partition).clone()));
     }
@@ -73,10 +75,10 @@ fn transfers_of(members: &Members, assignment: &Assignment) -> Transfers {
     added
 }
 
-fn ownership(members: &Members, counts: &PartitionCounts, previous: &SortedMap<&str, Previous>) -> Ownership {
+fn ownership(members: &Members, counts: &PartitionCounts, previous: &BTreeMap<&str, Previous>) -> Ownership {
     let mut owned: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).collect();
-    let mut owners: SortedMap<TopicPartition, &str> = SortedMap::new();
-    let mut disputed = SortedSet::new();
+    let mut owners: BTreeMap<TopicPartition, &str> = BTreeMap::new();
+    let mut disputed = BTreeSet::new();
     let generation = |id: &str| previous[id].generation.unwrap_or(NO_GENERATION);
     let mut newest_generation = NO_GENERATION;
     for (id, had) in previous {

@@ -1,7 +1,9 @@
 //! The user data in the subscriptions of sticky assignors, which contains the last assignment of a member.
 
+use std::collections::BTreeMap;
+
 use protocol::{DecodeError, Reader, Writer};
-use types::{SortedMap, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use super::MemberSubscription;
 
@@ -28,7 +30,7 @@ pub(crate) struct StickyMemory {
 impl StickyMemory {
     /// Encodes the user data as Kafka's StickyAssignor does, in version 1.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut topics: SortedMap<&TopicName, Vec<i32>> = SortedMap::new();
+        let mut topics: BTreeMap<&TopicName, Vec<i32>> = BTreeMap::new();
         for partition in &self.partitions {
             topics.entry(&partition.topic).or_default().push(partition.partition.0);
         }

@@ -1,5 +1,6 @@
 //! The effects of the state machine, which are requests to send, and the events with their results.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -23,14 +24,14 @@ use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochReq
 use protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::sync_group_response::SyncGroupResponse;
-use types::{ErrorCode, NodeId, SortedMap, TopicName, TopicPartition, Uuid};
+use types::{ErrorCode, NodeId, TopicName, TopicPartition, Uuid};
 
 use crate::consumer::assignor::Offered;
 use crate::error::ClientError;
 
 /// The partitions of a request, with the token of their state. The response is ignored for a partition whose
 /// token has changed.
-pub(crate) type Asked = SortedMap<TopicPartition, u64>;
+pub(crate) type Asked = BTreeMap<TopicPartition, u64>;
 
 /// The topics of a metadata request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,7 +79,7 @@ pub(crate) enum Effect {
         node: NodeId,
         round: u64,
         asked: Asked,
-        names: SortedMap<Uuid, TopicName>,
+        names: BTreeMap<Uuid, TopicName>,
         request: FetchRequest,
         newest: i16,
     },
@@ -169,7 +170,7 @@ pub(crate) enum Event {
         node: NodeId,
         round: u64,
         asked: Asked,
-        names: SortedMap<Uuid, TopicName>,
+        names: BTreeMap<Uuid, TopicName>,
         answer: Result<FetchResponse, ClientError>,
     },
 }

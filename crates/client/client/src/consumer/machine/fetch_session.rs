@@ -4,9 +4,11 @@
 //! contain only partitions that are new or have another position, and those that the broker should remove
 //! from the session. Responses omit partitions without changes.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic};
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
-use types::{ErrorCode, Offset, SortedMap, TopicPartition, Uuid};
+use types::{ErrorCode, Offset, TopicPartition, Uuid};
 
 use crate::consumer::IsolationLevel;
 use crate::error::{ClientError, error_code};
@@ -36,9 +38,9 @@ pub(super) struct FetchSession {
     /// The epoch of the next request; 0 requests a new session instead of the current one.
     epoch: i32,
     /// The partitions that the broker has in the session.
-    told: SortedMap<TopicPartition, (Uuid, FetchPartition)>,
+    told: BTreeMap<TopicPartition, (Uuid, FetchPartition)>,
     /// The broker tells them once, perhaps in a response that a seek or a new assignment has outdated.
-    ends: SortedMap<TopicPartition, Option<Ends>>,
+    ends: BTreeMap<TopicPartition, Option<Ends>>,
     /// Whether the request in flight contains only changes.
     is_incremental: bool,
 }
@@ -52,7 +54,7 @@ impl FetchSession {
         wanted: Vec<(TopicPartition, Uuid, FetchPartition)>,
     ) {
         let names_by_id =
-            |told: &SortedMap<_, (Uuid, FetchPartition)>| told.values().all(|(id, _)| !id.is_zero());
+            |told: &BTreeMap<_, (Uuid, FetchPartition)>| told.values().all(|(id, _)| !id.is_zero());
         let is_by_id = wanted.iter().all(|(_, id, _)| !id.is_zero());
         if is_by_id != names_by_id(&self.told) {
             self.epoch = 0;

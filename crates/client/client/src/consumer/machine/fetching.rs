@@ -3,16 +3,14 @@
 //! While the application processes the response of a broker, the next one is requested. At most two responses
 //! of each broker are buffered.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use protocol::Records;
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest};
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
 use tokio::time::Instant;
-use types::{
-    ErrorCode, LeaderEpoch, NodeId, Offset, ProducerId, SortedMap, SortedSet, TopicName, TopicPartition, Uuid,
-};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, ProducerId, TopicName, TopicPartition, Uuid};
 
 use super::effect::{Asked, Effect};
 use super::fetch_session::{Ends, FetchSession};
@@ -66,11 +64,11 @@ pub(super) struct Fetches {
     client: Arc<ClientConfig>,
     fetched: VecDeque<Fetched>,
     /// Brokers with a request in flight.
-    in_flight: SortedSet<NodeId>,
+    in_flight: BTreeSet<NodeId>,
     /// The number of requests so far.
     rounds: u64,
     /// The fetch session with each broker.
-    sessions: SortedMap<NodeId, FetchSession>,
+    sessions: BTreeMap<NodeId, FetchSession>,
 }
 
 /// A Fetch request that was answered.
@@ -78,7 +76,7 @@ pub(super) struct AnsweredFetch {
     pub(super) node: NodeId,
     pub(super) round: u64,
     pub(super) asked: Asked,
-    pub(super) names: SortedMap<Uuid, TopicName>,
+    pub(super) names: BTreeMap<Uuid, TopicName>,
 }
 
 impl Fetches {
@@ -87,9 +85,9 @@ impl Fetches {
             config,
             client,
             fetched: VecDeque::new(),
-            in_flight: SortedSet::new(),
+            in_flight: BTreeSet::new(),
             rounds: 0,
-            sessions: SortedMap::new(),
+            sessions: BTreeMap::new(),
         }
     }
 
@@ -107,12 +105,12 @@ impl Fetches {
         output: &mut Output,
     ) {
         self.fetched.retain(|fetched| fetched.is_valid(positions));
-        let mut buffered: SortedMap<NodeId, SortedSet<u64>> = SortedMap::new();
+        let mut buffered: BTreeMap<NodeId, BTreeSet<u64>> = BTreeMap::new();
         for fetched in &self.fetched {
             buffered.entry(fetched.node).or_default().insert(fetched.round);
         }
         let is_full = |node: &NodeId| buffered.get(node).is_some_and(|rounds| rounds.len() > 1);
-        let mut by_node: SortedMap<NodeId, Vec<TopicPartition>> = SortedMap::new();
+        let mut by_node: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
         let mut without_leader = false;
         let mut wake_at: Option<Instant> = None;
         let mut is_searched = false;
@@ -162,7 +160,7 @@ impl Fetches {
         let front = (round % partitions.len() as u64) as usize;
         partitions.rotate_left(front);
         let mut asked = Asked::new();
-        let mut names = SortedMap::new();
+        let mut names = BTreeMap::new();
         let mut wanted = Vec::new();
         for partition in partitions {
             let Some(state) = positions.state_mut(&partition) else { continue };

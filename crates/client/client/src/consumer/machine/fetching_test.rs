@@ -34,7 +34,7 @@ struct Fetch {
     node: NodeId,
     round: u64,
     asked: Asked,
-    names: types::SortedMap<Uuid, types::TopicName>,
+    names: std::collections::BTreeMap<Uuid, types::TopicName>,
     request: FetchRequest,
 }
 

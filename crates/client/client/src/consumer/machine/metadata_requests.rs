@@ -1,9 +1,10 @@
 //! Requests the metadata of the consumer's topics: when it is old, and when another part needs it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::{ErrorCode, SortedSet, TopicName, Uuid};
+use types::{ErrorCode, TopicName, Uuid};
 
 use super::effect::{Effect, MetadataAnswer, MetadataWanted};
 use super::output::Output;
@@ -16,7 +17,7 @@ use crate::network_client::topic_error;
 
 /// The topics whose metadata the consumer needs.
 pub(super) struct NeededTopics {
-    pub(super) names: SortedSet<TopicName>,
+    pub(super) names: BTreeSet<TopicName>,
     /// Topics whose names are unknown.
     pub(super) ids: Vec<Uuid>,
     /// Whether the names of all topics are needed, for a pattern.

@@ -47,10 +47,11 @@ mod positions;
 mod reconciliation;
 mod subscription;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::{SortedSet, TopicName};
+use types::TopicName;
 
 use crate::config::ClientConfig;
 use crate::consumer::ConsumerConfig;
@@ -224,8 +225,8 @@ impl ConsumerMachine {
         self.metadata.advance(now, metadata, needed, has_leaders, &mut self.output);
     }
 
-    fn topics_of_interest(&self) -> SortedSet<TopicName> {
-        let mut topics: SortedSet<TopicName> =
+    fn topics_of_interest(&self) -> BTreeSet<TopicName> {
+        let mut topics: BTreeSet<TopicName> =
             self.positions.partitions().map(|partition| partition.topic.clone()).collect();
         topics.extend(self.subscription.topics().cloned());
         topics.extend(self.rebalance.group_topics().cloned());

@@ -2,9 +2,11 @@
 //! member commits the processed offsets, revokes partitions, adds new ones, and acknowledges the result in
 //! its next heartbeat. Heartbeats continue meanwhile.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::consumer_group_heartbeat_response::{Assignment, ConsumerGroupHeartbeatResponse};
 use tokio::time::Instant;
-use types::{PartitionIndex, SortedMap, TopicName, TopicPartition, Uuid};
+use types::{PartitionIndex, TopicName, TopicPartition, Uuid};
 
 use super::application::{Application, CallbackKind};
 use super::commits::{AwaitedCommit, Commits};
@@ -18,7 +20,7 @@ use crate::error::ClientError;
 use crate::metadata::ClusterMetadata;
 
 /// Assigned partitions with their topic ids. A topic that was deleted and created again has another id.
-type Owned = SortedMap<TopicPartition, Uuid>;
+type Owned = BTreeMap<TopicPartition, Uuid>;
 
 #[derive(Debug, Default)]
 enum Step {
@@ -40,7 +42,7 @@ pub(super) struct Reconciliation {
     /// Topic ids in the target assignment whose names are unknown.
     unresolved: Vec<Uuid>,
     /// The ids of the topics with assigned partitions.
-    ids: SortedMap<TopicName, Uuid>,
+    ids: BTreeMap<TopicName, Uuid>,
     step: Step,
     /// Whether the listener was called for an assignment since the member joined. This also happens if the
     /// first assignment is empty.
@@ -71,7 +73,7 @@ impl Reconciliation {
         let known = metadata.topics.values().map(|topic| (topic.id, &topic.name));
         // The names of assigned topics remain known after the topics were deleted.
         let owned = self.ids.iter().map(|(name, id)| (*id, name));
-        let names: SortedMap<Uuid, &TopicName> =
+        let names: BTreeMap<Uuid, &TopicName> =
             known.chain(owned).filter(|(id, _)| target.contains_key(id)).collect();
         let (mut goal, mut unresolved) = (Owned::new(), Vec::new());
         for (id, partitions) in target {

@@ -1,8 +1,9 @@
 //! The subscription of a consumer.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::{SortedSet, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use super::ConsumerMachine;
 use crate::error::ClientError;
@@ -22,11 +23,11 @@ impl std::fmt::Debug for Pattern {
 pub(super) enum Subscription {
     Nothing,
     /// Topics. The group assigns their partitions.
-    Topics(SortedSet<TopicName>),
+    Topics(BTreeSet<TopicName>),
     /// Topics whose whole name matches the pattern. `topics` are the matching ones that are known so far.
     Pattern {
         pattern: Pattern,
-        topics: SortedSet<TopicName>,
+        topics: BTreeSet<TopicName>,
     },
     /// Topics that match a pattern in the syntax of RE2. The group coordinator evaluates it (KIP-848).
     PatternForBrokers(String),
@@ -70,7 +71,7 @@ impl Subscription {
 }
 
 impl ConsumerMachine {
-    pub(crate) fn subscribe(&mut self, topics: SortedSet<TopicName>) -> Result<(), ClientError> {
+    pub(crate) fn subscribe(&mut self, topics: BTreeSet<TopicName>) -> Result<(), ClientError> {
         self.may_subscribe()?;
         self.subscription = Subscription::Topics(topics);
         Ok(())
@@ -82,7 +83,7 @@ impl ConsumerMachine {
     ) -> Result<(), ClientError> {
         self.may_subscribe()?;
         self.subscription =
-            Subscription::Pattern { pattern: Pattern(Arc::new(matches)), topics: SortedSet::new() };
+            Subscription::Pattern { pattern: Pattern(Arc::new(matches)), topics: BTreeSet::new() };
         // Causes a request for the names of all topics.
         self.metadata.forget_answer();
         Ok(())
@@ -111,7 +112,7 @@ impl ConsumerMachine {
         Ok(())
     }
 
-    pub(crate) fn subscribed_topics(&self) -> SortedSet<TopicName> {
+    pub(crate) fn subscribed_topics(&self) -> BTreeSet<TopicName> {
         self.subscription.topics().cloned().collect()
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::messages::streams_group_heartbeat_request::{self as request, StreamsGroupHeartbeatRequest};
 use protocol::messages::streams_group_heartbeat_response::{self as response, StreamsGroupHeartbeatResponse};
-use types::{ColdCollect, Offset, PartitionIndex, TopicPartition};
+use types::{Offset, PartitionIndex, TopicPartition};
 
 use super::config::{EndpointPartitions, MemberConfig, Status, TaskOffsets};
 use crate::admin::{StreamsAssignment, StreamsInternalTopic, StreamsTask, Subtopology};
@@ -121,7 +121,7 @@ pub(super) fn assignment(answer: &StreamsGroupHeartbeatResponse) -> Option<Strea
                 partition: PartitionIndex(*index),
             })
         });
-        tasks.cold_collect()
+        tasks.collect()
     };
     answer.active_tasks.is_some().then(|| StreamsAssignment {
         active: tasks(&answer.active_tasks),

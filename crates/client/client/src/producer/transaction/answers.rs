@@ -1,6 +1,7 @@
 //! Handles the responses of the coordinators: success, a retry, an abort of the transaction, or a fatal error
 //! of the producer.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::add_partitions_to_txn_response::AddPartitionsToTxnResponse;
@@ -9,7 +10,7 @@ use protocol::messages::find_coordinator_response::FindCoordinatorResponse;
 use protocol::messages::init_producer_id_response::InitProducerIdResponse;
 use protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 use tokio::time::Instant;
-use types::{ColdSort, ErrorCode, ProducerEpoch, ProducerId, SortedMap, TopicPartition};
+use types::{ErrorCode, ProducerEpoch, ProducerId, TopicPartition};
 
 use super::{EPOCH_PER_TRANSACTION, State, TransactionAnswer, TransactionMachine};
 use crate::error::{ClientError, error_code};
@@ -118,7 +119,7 @@ impl TransactionMachine {
         let mut refused: Vec<ClientError> = refused.collect();
         // OPERATION_NOT_ATTEMPTED only means that another partition has an error, so the other error is
         // reported.
-        refused.cold_sort_by_key(|error| error.code() == Some(ErrorCode::OperationNotAttempted));
+        refused.sort_by_key(|error| error.code() == Some(ErrorCode::OperationNotAttempted));
         match refused.into_iter().next() {
             None => {
                 self.call.succeeded();
@@ -166,7 +167,7 @@ impl TransactionMachine {
             Ok(answer) => answer,
             Err(error) => return self.call_failed(error, Whose::Group, now),
         };
-        let codes: SortedMap<TopicPartition, ErrorCode> = (answer.topics.iter())
+        let codes: BTreeMap<TopicPartition, ErrorCode> = (answer.topics.iter())
             .flat_map(|topic| {
                 topic.partitions.iter().map(|each| {
                     let partition = TopicPartition::new(topic.name.as_str(), each.partition_index);

@@ -1,5 +1,7 @@
 //! Decides from the state which request is sent to the coordinators, and when.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use protocol::messages::add_partitions_to_txn_request::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic};
 use protocol::messages::end_txn_request::EndTxnRequest;
@@ -8,7 +10,7 @@ use protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use tokio::time::Instant;
-use types::{ProducerEpoch, ProducerId, SortedMap, TopicName, TopicPartition};
+use types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
 
 use super::{PendingOffsets, State, TransactionCall, TransactionMachine};
 use crate::find_coordinator::{self, CoordinatorKey};
@@ -98,7 +100,7 @@ impl TransactionMachine {
     }
 
     fn add_partitions(&self) -> AddPartitionsToTxnRequest {
-        let mut topics: SortedMap<&TopicName, Vec<i32>> = SortedMap::new();
+        let mut topics: BTreeMap<&TopicName, Vec<i32>> = BTreeMap::new();
         for TopicPartition { topic, partition } in &self.adding {
             topics.entry(topic).or_default().push(partition.0);
         }
@@ -137,7 +139,7 @@ impl TransactionMachine {
             let of = CoordinatorKey::Group(&group.group_id);
             return TransactionCall::FindGroupCoordinator(find_coordinator::request(of));
         };
-        let mut topics: SortedMap<&TopicName, Vec<TxnOffsetCommitRequestPartition>> = SortedMap::new();
+        let mut topics: BTreeMap<&TopicName, Vec<TxnOffsetCommitRequestPartition>> = BTreeMap::new();
         for (partition, offset) in &pending.offsets {
             topics.entry(&partition.topic).or_default().push(TxnOffsetCommitRequestPartition {
                 partition_index: partition.partition.0,

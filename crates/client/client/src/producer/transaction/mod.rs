@@ -32,11 +32,11 @@ mod handle;
 mod transaction_call;
 mod transactional_producer;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use tokio::time::Instant;
-use types::{ErrorCode, ProducerEpoch, ProducerId, SortedSet, TopicPartition};
+use types::{ErrorCode, ProducerEpoch, ProducerId, TopicPartition};
 
 use crate::background_request::BackgroundRequest;
 use crate::config::ClientConfig;
@@ -93,11 +93,11 @@ pub(in crate::producer) struct TransactionMachine {
     /// The last group whose coordinator was requested, and the address of this coordinator.
     group_coordinator: Option<(String, String)>,
     /// Partitions that belong to the transaction and can be written to.
-    partitions: SortedSet<TopicPartition>,
+    partitions: BTreeSet<TopicPartition>,
     /// Partitions that must be added to the transaction.
-    new_partitions: SortedSet<TopicPartition>,
+    new_partitions: BTreeSet<TopicPartition>,
     /// Partitions in an AddPartitionsToTxn request that has not succeeded yet.
-    adding: SortedSet<TopicPartition>,
+    adding: BTreeSet<TopicPartition>,
     offsets: VecDeque<PendingOffsets>,
     last_offsets: u64,
     /// The coordinator knows the transaction, so it needs an EndTxn request.
@@ -121,9 +121,9 @@ impl TransactionMachine {
             is_version_2: false,
             coordinator: None,
             group_coordinator: None,
-            partitions: SortedSet::new(),
-            new_partitions: SortedSet::new(),
-            adding: SortedSet::new(),
+            partitions: BTreeSet::new(),
+            new_partitions: BTreeSet::new(),
+            adding: BTreeSet::new(),
             offsets: VecDeque::new(),
             last_offsets: 0,
             has_begun: false,

@@ -1,12 +1,11 @@
 //! The membership in a share group: the heartbeats, and the partitions that their responses assign.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
-use types::{
-    ErrorCode, NodeId, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, TopicName, TopicPartition,
-};
+use types::{ErrorCode, NodeId, PartitionIndex, TopicIdPartition, TopicName, TopicPartition};
 
 use super::session::Partitions;
 use crate::config::ClientConfig;
@@ -17,12 +16,12 @@ use crate::share_consumer::config::ShareConsumerConfig;
 const JOIN_EPOCH: i32 = 0;
 const LEAVE_EPOCH: i32 = -1;
 
-pub(crate) type Subscription = SortedSet<TopicName>;
+pub(crate) type Subscription = BTreeSet<TopicName>;
 
 /// What the group has said.
 #[derive(Default)]
 pub(crate) struct View {
-    pub(crate) assigned: SortedSet<TopicIdPartition>,
+    pub(crate) assigned: BTreeSet<TopicIdPartition>,
     /// A refusal that the next poll returns.
     pub(crate) error: Option<ClientError>,
 }
@@ -33,9 +32,9 @@ impl View {
         &self,
         subscription: &Subscription,
         metadata: &ClusterMetadata,
-    ) -> (SortedMap<NodeId, Partitions>, bool) {
-        let (mut leaders, mut are_known) = (SortedMap::<_, Partitions>::new(), true);
-        let topics: SortedMap<_, _> = metadata.topics.values().map(|topic| (topic.id, topic)).collect();
+    ) -> (BTreeMap<NodeId, Partitions>, bool) {
+        let (mut leaders, mut are_known) = (BTreeMap::<_, Partitions>::new(), true);
+        let topics: BTreeMap<_, _> = metadata.topics.values().map(|topic| (topic.id, topic)).collect();
         for id in &self.assigned {
             match topics
                 .get(&id.topic_id)

@@ -15,10 +15,10 @@ pub(super) mod heartbeats;
 mod machine_test;
 pub(super) mod session;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use tokio::time::Instant;
-use types::{ErrorCode, NodeId, SortedMap, TopicIdPartition, TopicPartition};
+use types::{ErrorCode, NodeId, TopicIdPartition, TopicPartition};
 
 use super::acknowledgements::{AcknowledgeType, Acknowledgements};
 use super::config::{AcknowledgementMode, AcquireMode, ShareConsumerConfig};
@@ -31,14 +31,14 @@ use session::{Command, Delivery, Next, Partitions, Report};
 /// The records and acknowledgements between the application and the sessions.
 pub(super) struct ShareMachine {
     config: ShareConsumerConfig,
-    brokers: SortedMap<NodeId, Broker>,
+    brokers: BTreeMap<NodeId, Broker>,
     /// The broker that was asked for records last.
     asked_last: NodeId,
     commands: VecDeque<(NodeId, Command)>,
     /// What the next polls return; one for each broker at most.
     deliveries: VecDeque<(NodeId, Delivery)>,
     /// The records that the application has, and their brokers.
-    held: SortedMap<(TopicIdPartition, i64), NodeId>,
+    held: BTreeMap<(TopicIdPartition, i64), NodeId>,
     /// Those that the next poll or commit accepts, if they are still held.
     implied: Vec<(TopicIdPartition, i64)>,
     /// The names of the partitions that have delivered records.
@@ -72,11 +72,11 @@ impl ShareMachine {
     pub(super) fn new(config: ShareConsumerConfig) -> Self {
         Self {
             config,
-            brokers: SortedMap::new(),
+            brokers: BTreeMap::new(),
             asked_last: NodeId(-1),
             commands: VecDeque::new(),
             deliveries: VecDeque::new(),
-            held: SortedMap::new(),
+            held: BTreeMap::new(),
             implied: Vec::new(),
             names: Partitions::new(),
             results: Outcomes::new(),
@@ -92,7 +92,7 @@ impl ShareMachine {
     /// case: it gives the assigned partitions by leader, or the group's refusal.
     pub(super) fn poll(
         &mut self,
-        wanted: impl FnOnce() -> Result<SortedMap<NodeId, Partitions>, ClientError>,
+        wanted: impl FnOnce() -> Result<BTreeMap<NodeId, Partitions>, ClientError>,
         now: Instant,
     ) -> Option<Result<Vec<ShareRecord>, ClientError>> {
         self.accept_implied();
@@ -206,7 +206,7 @@ impl ShareMachine {
     }
 
     /// Asks those of the `wanted` leaders that are not asked yet.
-    fn fetch(&mut self, mut wanted: SortedMap<NodeId, Partitions>) {
+    fn fetch(&mut self, mut wanted: BTreeMap<NodeId, Partitions>) {
         if self.config.acquire_mode == AcquireMode::RecordLimit {
             let next = wanted.keys().find(|node| **node > self.asked_last).or(wanted.keys().next()).copied();
             let is_idle = !self.brokers.values().any(|broker| broker.is_fetching);

@@ -1,5 +1,6 @@
 //! The share session with one broker. One request is in flight at a time, because each has the next epoch.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use protocol::Records;
@@ -8,9 +9,7 @@ use protocol::messages::share_acknowledge_response::ShareAcknowledgeResponse;
 use protocol::messages::share_fetch_request::{self as fetch, ShareFetchRequest};
 use protocol::messages::share_fetch_response::ShareFetchResponse;
 use tokio::time::Instant;
-use types::{
-    ErrorCode, NodeId, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, TopicPartition, Uuid,
-};
+use types::{ErrorCode, NodeId, PartitionIndex, TopicIdPartition, TopicPartition, Uuid};
 
 use crate::admin::{Outcomes, outcome};
 use crate::error::ClientError;
@@ -44,7 +43,7 @@ macro_rules! topics {
 }
 
 /// Partitions, with their names.
-pub(crate) type Partitions = SortedMap<TopicIdPartition, TopicPartition>;
+pub(crate) type Partitions = BTreeMap<TopicIdPartition, TopicPartition>;
 
 /// What a session does after it has sent acknowledgements.
 #[derive(Clone)]
@@ -81,14 +80,14 @@ pub(crate) struct Session<'a> {
     member_id: &'a str,
     /// The epoch of the next request.
     epoch: i32,
-    partitions: SortedSet<TopicIdPartition>,
+    partitions: BTreeSet<TopicIdPartition>,
     /// Fetches in a row that have failed without any records. The pause before the next fetch grows with them.
     pub(crate) failures: u32,
 }
 
 impl<'a> Session<'a> {
     pub(crate) fn new(config: &'a ShareConsumerConfig, member_id: &'a str) -> Self {
-        Self { config, member_id, epoch: OPEN_EPOCH, partitions: SortedSet::new(), failures: 0 }
+        Self { config, member_id, epoch: OPEN_EPOCH, partitions: BTreeSet::new(), failures: 0 }
     }
 
     /// Whether a command needs a ShareAcknowledge. Otherwise its acknowledgements, if it has any, go into its ShareFetch.
@@ -226,7 +225,7 @@ impl<'a> Session<'a> {
     fn advance(&mut self, failure: Option<&ClientError>) {
         match failure {
             None => self.epoch = self.epoch.checked_add(1).unwrap_or(1),
-            Some(_) => (self.epoch, self.partitions) = (OPEN_EPOCH, SortedSet::new()),
+            Some(_) => (self.epoch, self.partitions) = (OPEN_EPOCH, BTreeSet::new()),
         }
     }
 
@@ -243,7 +242,7 @@ fn by_topic<'a, T>(
     ids: impl Iterator<Item = &'a TopicIdPartition>,
     item: impl Fn(&TopicIdPartition) -> T,
 ) -> impl Iterator<Item = (Uuid, Vec<T>)> {
-    let mut topics = SortedMap::<_, Vec<_>>::new();
+    let mut topics = BTreeMap::<_, Vec<_>>::new();
     ids.for_each(|id| topics.entry(id.topic_id).or_default().push(item(id)));
     topics.into_iter()
 }

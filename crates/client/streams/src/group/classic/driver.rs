@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::ClientError;
 use client::group::streams::{EndpointPartitions, GroupView, MembershipEnd, Status};
 use tokio::time::{Instant, timeout};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::leader::Plan;
 use super::messages::{self, Assignment};
@@ -131,7 +131,7 @@ impl Driver<'_> {
         let offsets = self.seat.shared.states.offsets().into_iter();
         offsets
             .filter_map(|(task, (at, end))| Some((lifecycle::id_of(&task)?, (at.0, end.map(|end| end.0)))))
-            .cold_collect()
+            .collect()
     }
 
     fn claim(&self, positions: Positions) -> Claim {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use topology::runtime::TaskId;
 use types::java_order::hash_of_text;
-use types::{ColdSort, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use super::messages::{self, Assignment};
 use crate::rules::assignor::{self, Limits};
@@ -44,7 +44,7 @@ impl Plan {
         mut members: Vec<(String, Bytes)>,
         limits: Limits,
     ) -> Vec<(String, Vec<TopicPartition>, Bytes)> {
-        members.cold_sort();
+        members.sort();
         let (ids, claims): (Vec<_>, Vec<_>) =
             members.into_iter().filter_map(|(id, bytes)| Some((id, messages::decode_claim(bytes)?))).unzip();
         let shares = assignor::assign(&self.tasks, &claims, limits);

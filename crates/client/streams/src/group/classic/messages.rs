@@ -8,8 +8,8 @@ use bytes::Bytes;
 use protocol::{Reader, Writer};
 use topology::Description;
 use topology::runtime::TaskId;
+use types::PartitionIndex;
 use types::java_order::hash_of_text;
-use types::{ColdCollect, ColdSort, PartitionIndex};
 
 use crate::rules::assignor::{Claim, Share};
 use crate::rules::lifecycle::{Role, Roles};
@@ -36,7 +36,7 @@ pub(super) fn protocol_name(topology: &Description) -> String {
             part.sources.iter().map(|it| &*it.name).chain(stores).map(|name| format!("{} {name}", part.id)),
         );
     }
-    names.cold_sort();
+    names.sort();
     format!("milena-streams-{VERSION}-{:08x}", hash_of_text(&names.join(" ")))
 }
 
@@ -67,7 +67,7 @@ pub(super) fn decode_claim(bytes: Bytes) -> Option<Claim> {
         generation: fields.number()?,
         held: fields.roles()?,
         goal: fields.tasks()?,
-        positions: fields.list(position)?.into_iter().cold_collect(),
+        positions: fields.list(position)?.into_iter().collect(),
     })
 }
 
@@ -159,7 +159,7 @@ impl In {
     }
 
     fn tasks(&mut self) -> Option<BTreeSet<TaskId>> {
-        Some(self.list(Self::task)?.into_iter().cold_collect())
+        Some(self.list(Self::task)?.into_iter().collect())
     }
 
     fn roles(&mut self) -> Option<Roles> {

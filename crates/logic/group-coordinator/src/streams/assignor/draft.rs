@@ -1,6 +1,7 @@
 //! An assignment in progress: the tasks that each member has received so far, and the quotas that limit the number of tasks per member.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
+
 use types::java_order::{HashOrder, hash_of_text};
 
 use super::queue::Queue;
@@ -130,7 +131,7 @@ impl Draft {
 /// bucket the newest key comes first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
     let mut table = HashOrder::with_capacity(members.len());
-    let mut by_id = SortedMap::new();
+    let mut by_id = BTreeMap::new();
     for (age, &member) in order.iter().enumerate() {
         table.grow_to(by_id.len());
         by_id.entry(&members[member].member.process_id).or_insert((age, Vec::new())).1.push(member);

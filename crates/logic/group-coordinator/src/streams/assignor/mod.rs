@@ -15,9 +15,9 @@ mod queue;
 mod standbys;
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use types::SortedMap;
 use types::java_order::{HashOrder, hash_of_text};
 
 use super::layout::Layout;
@@ -71,7 +71,7 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
 /// Creates a `TaskPlacement` for each task of the layout. The result is sorted by subtopology and partition.
 fn placements(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<TaskPlacement> {
     let mut placements = Vec::new();
-    let mut firsts = SortedMap::new();
+    let mut firsts = BTreeMap::new();
     for (id, part) in &layout.parts {
         firsts.insert(id, placements.len());
         placements.extend((0..part.tasks).map(|partition| TaskPlacement {
@@ -87,7 +87,7 @@ fn placements(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<Ta
     };
     for &member in order {
         let Candidate { current, offsets, .. } = &members[member];
-        let mut copies: SortedMap<_, _> =
+        let mut copies: BTreeMap<_, _> =
             offsets.iter().filter_map(|(task, sum)| Some((index(task)?, (false, *sum)))).collect();
         for (role, task) in current.iter().flat_map(|it| it.assigned.keys()) {
             match (role, index(task)) {

@@ -4,7 +4,7 @@
 //! processes form a single rack. The assignor prefers the rack that shares the fewest tag values with the processes that already have the
 //! task. For example, with the tags `zone` and `cluster`, a standby preferably goes to both another zone and another cluster.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use super::draft::Draft;
 use super::{Candidate, TaskPlacement};
@@ -77,8 +77,8 @@ struct Rack {
 
 impl Racks {
     fn new(draft: &Draft, members: &[Candidate], tags: &[String]) -> Self {
-        let mut numbers = SortedMap::new();
-        let mut by_values = SortedMap::<Vec<usize>, Vec<usize>>::new();
+        let mut numbers = BTreeMap::new();
+        let mut by_values = BTreeMap::<Vec<usize>, Vec<usize>>::new();
         for (at, process) in draft.processes.iter().enumerate() {
             let own = &members[process.members[0]].member.client_tags;
             let values = tags.iter().map(|tag| *numbers.entry((tag, own.get(tag))).or_insert(at));

@@ -1,10 +1,11 @@
 //! Seeds of an application whose threads, answers, jobs, appends, topics and coordinators fail, and which is then left in peace.
 
+use std::collections::BTreeSet;
+
 use group_coordinator::GroupShard;
 use group_coordinator::streams::{Role, StreamsGroupDescription, StreamsGroupSettings};
 use io::Entropy;
 use testkit::seeds;
-use types::SortedSet;
 
 use super::application::Application;
 use super::thread::{STATE_RECORDS, Thread};
@@ -90,14 +91,14 @@ fn a_task_gets_a_new_owner_only_after_the_old_one_released_it_or_was_fenced(appl
     let Some(group) = application.described() else { return };
     let members =
         application.threads.iter().filter(|thread| group.members.iter().any(|it| it.member_id == thread.id));
-    let (mut active, mut in_process) = (SortedSet::new(), SortedSet::new());
+    let (mut active, mut in_process) = (BTreeSet::new(), BTreeSet::new());
     for thread in members {
         assert!(
             thread.tasks(Role::Active).all(|task| active.insert(task)),
             "two owners: {:?}",
             application.threads
         );
-        let tasks: SortedSet<_> = thread.running.iter().map(|(_, task)| (&thread.process, task)).collect();
+        let tasks: BTreeSet<_> = thread.running.iter().map(|(_, task)| (&thread.process, task)).collect();
         assert!(
             tasks.into_iter().all(|it| in_process.insert(it)),
             "twice in a process: {:?}",
@@ -122,7 +123,7 @@ fn every_task_runs_where_the_target_says(application: &Application, partitions: 
     for (member, thread) in group.members.iter().zip(threads) {
         assert_eq!(*member.target, thread.running, "{}", thread.id);
     }
-    let processes: SortedSet<_> = threads.iter().map(|it| &it.process).collect();
+    let processes: BTreeSet<_> = threads.iter().map(|it| &it.process).collect();
     let standbys = application.cluster.streams.standby_replicas.min(processes.len() - 1);
     let counts = Role::ALL.map(|role| threads.iter().flat_map(|it| it.tasks(role)).count());
     assert_eq!(counts, [2 * partitions, standbys * partitions, 0]);

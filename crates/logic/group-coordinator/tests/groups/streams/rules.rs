@@ -1,11 +1,11 @@
 //! Warm-ups, rack tags, lost answers, descriptions of topologies, limits, and `why`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use group_coordinator::GroupError;
 use group_coordinator::streams::{Role, StreamsGroupSettings, TopicsNotCreated, UpdateTopologyDescription};
 use testkit::coordinator::at;
-use types::SortedSet;
 use waits::Explanation;
 
 use super::application::Application;
@@ -98,7 +98,7 @@ fn the_copies_of_a_task_move_to_different_zones_when_tags_are_set() {
         application.rounds(8);
         let all =
             application.threads.iter().flat_map(|it| it.running.iter().map(|(_, task)| (task, &it.tags)));
-        all.collect::<SortedSet<_>>().len()
+        all.collect::<BTreeSet<_>>().len()
     };
     assert!(places(&mut application) < 12 + 3 * 12, "without tags, copies share zones");
     application.cluster.streams.rack_tags = vec!["zone".to_owned()];

@@ -1,5 +1,6 @@
 //! A member from its own point of view.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::Token;
@@ -7,7 +8,6 @@ use group_coordinator::GroupError;
 use group_coordinator::streams::{
     Refusal, Role, StreamsHeartbeat, StreamsHeartbeatAnswer, Task, Tasks, Topology,
 };
-use types::SortedMap;
 
 /// The end of each changelog.
 pub const STATE_RECORDS: i64 = 1_000_000;
@@ -17,7 +17,7 @@ pub struct Thread {
     pub id: String,
     pub process: String,
     pub instance: Option<String>,
-    pub tags: SortedMap<String, String>,
+    pub tags: BTreeMap<String, String>,
     pub epoch: i32,
     /// Its latest assignment.
     pub told: Tasks,

@@ -1,8 +1,7 @@
 //! What is worked out once for each type, so that a record does not pay for it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::{ColdSort, SortedMap};
 
 use super::logical::Logical;
 use crate::avro::model::{Kind, Type, TypeId};
@@ -36,7 +35,7 @@ pub enum Form {
 #[derive(Debug, Default)]
 pub struct Union {
     /// The index of each branch by its label, and by its short name. `None` for a short name that several branches have.
-    indexes: SortedMap<Arc<str>, Option<usize>>,
+    indexes: BTreeMap<Arc<str>, Option<usize>>,
     /// The indexes and forms of the branches, in the order in which plain input tries them.
     order: Vec<(usize, Form)>,
     /// The indexes of the branches `bytes` and `fixed`, which also take an array of numbers.
@@ -124,7 +123,7 @@ impl Union {
             union.indexes.insert(Arc::clone(&plans[id].label), Some(index));
         }
         // A float would drop digits that a double keeps, a text is seldom meant as bytes, and a map takes any names.
-        union.order.cold_sort_by_key(|&(index, _)| {
+        union.order.sort_by_key(|&(index, _)| {
             let id = branches[index];
             plans[id].logical.is_none()
                 && matches!(types[id].kind, Kind::Float | Kind::Bytes | Kind::Fixed(_) | Kind::Map(_))

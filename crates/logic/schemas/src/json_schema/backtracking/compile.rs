@@ -1,10 +1,10 @@
 //! Turns the tree of an expression into instructions. A counted repetition is written out, and its copies share their classes.
 
+use std::collections::BTreeMap;
 use std::ptr;
 
 use fancy_regex::{Expr, LookAround};
 use regex_syntax::hir::{Class, ClassUnicode, ClassUnicodeRange, HirKind};
-use types::SortedMap;
 
 use super::{Instruction, Program, Purpose, Way};
 use crate::data::Steps;
@@ -19,7 +19,7 @@ impl Program {
     pub fn compile(root: &Expr, steps: &mut Steps) -> Option<Self> {
         let mut compiler = Compiler {
             program: Self::default(),
-            indexes: SortedMap::new(),
+            indexes: BTreeMap::new(),
             groups: 0,
             nodes_left: NODES_MAX,
             steps,
@@ -35,7 +35,7 @@ impl Program {
 struct Compiler<'a> {
     program: Program,
     /// For a group its first slot, and for a character its class.
-    indexes: SortedMap<*const Expr, usize>,
+    indexes: BTreeMap<*const Expr, usize>,
     groups: usize,
     nodes_left: usize,
     steps: &'a mut Steps,

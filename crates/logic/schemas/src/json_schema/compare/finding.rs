@@ -1,6 +1,6 @@
 //! What the check of one pair finds. Most findings only rule out a branch, so they are data and get their words later.
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::pairs::Pair;
 use crate::json::Decimal;
@@ -33,7 +33,7 @@ pub enum Problem<'a> {
     /// The reader's value of a keyword allows less than the writer's, if the writer has the keyword at all.
     Constraint { keyword: &'static str, written: Option<Value<'a>>, read: Value<'a> },
     /// The reader's `enum` lacks values.
-    Enum { written: &'a SortedSet<String>, read: &'a SortedSet<String> },
+    Enum { written: &'a BTreeSet<String>, read: &'a BTreeSet<String> },
     /// The reader's schema in this keyword allows less.
     Stricter(&'static str),
     /// The reader requires a property that may be missing.

@@ -6,7 +6,7 @@ mod pairs;
 mod rules;
 mod wording;
 
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use self::finding::{Finding, Problem, Step};
 use self::pairs::{Pair, Pairs};
@@ -50,7 +50,7 @@ pub fn incompatibilities(
 
 /// Lists the problems of `roots` and of the pairs inside, depth first.
 fn report(pairs: &mut Pairs<'_>, roots: Pair, direction: Direction) -> Vec<Incompatibility> {
-    let (mut found, mut steps, mut entered) = (Vec::new(), Vec::new(), SortedSet::new());
+    let (mut found, mut steps, mut entered) = (Vec::new(), Vec::new(), BTreeSet::new());
     entered.insert(roots);
     let mut stack = vec![(roots, rules::check(pairs, roots).into_iter(), 0)];
     while found.len() < INCOMPATIBILITIES_MAX && !pairs.is_exhausted() {

@@ -3,7 +3,7 @@
 //! A pair counts as compatible until its check finds a problem. Then the pairs that relied on it are checked again. A verdict
 //! changes at most once, so this ends also for recursive schemas, and it needs no stack.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::data::Steps;
 use crate::json_schema::Policy;
@@ -28,11 +28,11 @@ pub struct Pairs<'a> {
     schemas: [&'a [Node]; 2],
     /// In the order of their first use.
     verdicts: Vec<Verdict>,
-    positions: SortedMap<Pair, usize>,
-    unchecked: SortedSet<usize>,
+    positions: BTreeMap<Pair, usize>,
+    unchecked: BTreeSet<usize>,
     /// The position of the pair that is being checked.
     current: usize,
-    patterns: SortedMap<&'a str, Option<Pattern>>,
+    patterns: BTreeMap<&'a str, Option<Pattern>>,
     steps_left: usize,
 }
 

@@ -8,9 +8,7 @@ mod targets;
 mod typed;
 mod uri;
 
-use std::collections::VecDeque;
-
-use types::SortedSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use self::keywords::{Keyword, Keywords};
 use self::places::{At, Places, in_reference};
@@ -45,10 +43,10 @@ pub fn nodes(
 }
 
 /// The addresses of other documents in the references of `root`.
-pub fn outside_names(root: Json) -> Result<SortedSet<String>, SchemaError> {
+pub fn outside_names(root: Json) -> Result<BTreeSet<String>, SchemaError> {
     let documents = documents(root, &[])?;
     let places = &Places::new(&documents);
-    let (targets, mut names) = (Targets::new(places)?, SortedSet::new());
+    let (targets, mut names) = (Targets::new(places)?, BTreeSet::new());
     for schema in targets.schemas() {
         for at in ["$ref", "$dynamicRef"].into_iter().filter_map(|keyword| places.child(schema, keyword)) {
             if let Some(reference) = places[at].json.as_str()
@@ -154,7 +152,7 @@ impl<'a> Builder<'a> {
     }
 
     fn branches(&mut self, operator: Operator, list: At) -> Shape {
-        let (places, mut seen) = (self.places, SortedSet::new());
+        let (places, mut seen) = (self.places, BTreeSet::new());
         let distinct = places[list].children.clone().filter(|at| seen.insert(places[*at].fingerprint));
         Shape::Combined(operator, distinct.map(|at| self.id_of(at)).collect())
     }

@@ -1,6 +1,6 @@
 //! Finds what a `$ref` means: a reference or an `$id`, and in that a JSON pointer or an anchor.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use super::places::{At, Places};
 use super::uri::{self, Draft};
@@ -22,10 +22,10 @@ pub struct Targets<'a> {
     /// One for each place.
     scopes: Vec<Scope>,
     /// The address of each resource, which is a document or a schema with an `$id`.
-    addresses: SortedMap<At, String>,
-    resources: SortedMap<String, At>,
+    addresses: BTreeMap<At, String>,
+    resources: BTreeMap<String, At>,
     /// By resource and name.
-    anchors: SortedMap<(At, &'a str), At>,
+    anchors: BTreeMap<(At, &'a str), At>,
 }
 
 /// What a value inherits from the values around it.

@@ -1,6 +1,6 @@
 //! Reads `type`, and the keywords that apply to one type.
 
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Builder;
 use super::keywords::{Keywords, TYPES, digits, one_or_several};
@@ -58,7 +58,7 @@ impl Builder<'_> {
 
     fn object(&mut self, keywords: &Keywords<'_>) -> Shape {
         let mut dependent_schemas = self.schemas_by_name(keywords, "dependentSchemas");
-        let mut dependent_names = SortedMap::new();
+        let mut dependent_names = BTreeMap::new();
         let dependencies = keywords.get("dependencies").or(keywords.get("dependentRequired"));
         for at in dependencies.map_or(0..0, |keyword| self.places[keyword.at].children.clone()) {
             let name = self.places[at].name.to_owned();
@@ -103,7 +103,7 @@ impl Builder<'_> {
         Others { additional, unevaluated: self.schema_in(keywords, unevaluated) }
     }
 
-    fn schemas_by_name(&mut self, keywords: &Keywords<'_>, name: &str) -> SortedMap<String, NodeId> {
+    fn schemas_by_name(&mut self, keywords: &Keywords<'_>, name: &str) -> BTreeMap<String, NodeId> {
         let members = keywords.get(name).map_or(0..0, |keyword| self.places[keyword.at].children.clone());
         members.map(|at| (self.places[at].name.to_owned(), self.id_of(at))).collect()
     }
@@ -121,6 +121,6 @@ fn bound(limit: &'static Limit, keywords: &Keywords<'_>) -> Option<Bound> {
     Some(Bound { limit, value: text.parse().ok()?, text: text.to_owned() })
 }
 
-fn names(list: &[Json]) -> SortedSet<String> {
+fn names(list: &[Json]) -> BTreeSet<String> {
     list.iter().filter_map(Json::as_str).map(str::to_owned).collect()
 }

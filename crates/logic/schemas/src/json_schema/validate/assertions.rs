@@ -1,8 +1,7 @@
 //! Checks the keywords that use no other schema. Numbers are compared exactly, not as doubles.
 
 use std::cmp::Ordering;
-
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::data::{Checked, Fault, Steps};
 use crate::json::{Decimal, Json, excerpt, quoted};
@@ -103,7 +102,7 @@ fn size(value: &Json, limit: usize, refused: Ordering, steps: &mut Steps) -> Che
 }
 
 fn unique(items: &[Json], steps: &mut Steps) -> Checked {
-    let mut seen = SortedMap::new();
+    let mut seen = BTreeMap::new();
     for (at, item) in items.iter().enumerate() {
         if let Some(earlier) = seen.insert(paid_identity(item, steps)?, at) {
             return Err(Fault::invalid(format!(

@@ -1,10 +1,9 @@
 //! `format` and `default`, as Confluent's REST Proxy applies them: each schema that an object fits adds the defaults of its
 //! `properties`. A default is not validated, and does not stand in for a required property.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::ptr;
-
-use types::SortedMap;
 
 use super::{Walk, assertions};
 use crate::data::{Checked, Fault};
@@ -20,7 +19,7 @@ pub struct Missing<'a> {
 }
 
 /// The defaults by their objects and names.
-type Defaults<'a> = SortedMap<(*const Json, &'a str), &'a str>;
+type Defaults<'a> = BTreeMap<(*const Json, &'a str), &'a str>;
 
 impl Walk<'_> {
     /// Checks the format of a text, or notes the defaults that an object lacks.

@@ -2,9 +2,7 @@
 
 mod wording;
 
-use std::collections::VecDeque;
-
-use types::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::linker::Linked;
 use super::pool::{Id, Kind, Pool, Slot, Type};
@@ -28,7 +26,7 @@ pub(super) fn compare(
     let mut comparison = Comparison {
         reader: &reader.pool,
         writer: &writer.pool,
-        seen: SortedSet::new(),
+        seen: BTreeSet::new(),
         waiting: VecDeque::new(),
         findings: Vec::new(),
         steps: 0,
@@ -61,7 +59,7 @@ struct Comparison<'a> {
     reader: &'a Pool,
     writer: &'a Pool,
     /// Pairs of the reader's and the writer's message. A queue keeps long chains of messages off the stack.
-    seen: SortedSet<(Id, Id)>,
+    seen: BTreeSet<(Id, Id)>,
     waiting: VecDeque<(Id, Id)>,
     /// Each with the writer's message.
     findings: Vec<(Id, Finding<'a>)>,
@@ -78,7 +76,7 @@ impl Comparison<'_> {
     fn pair_by_name(&mut self, read: &[Id], written: &[Id]) {
         let Self { reader, writer, .. } = *self;
         self.steps += STEPS_PER_FIELD * (read.len() + written.len());
-        let by_name: SortedMap<_, _> = read.iter().map(|id| (&reader[*id].name, *id)).collect();
+        let by_name: BTreeMap<_, _> = read.iter().map(|id| (&reader[*id].name, *id)).collect();
         for &id in written.iter().filter(|id| writer[**id].kind != Kind::MapEntry) {
             match by_name.get(&writer[id].name) {
                 Some(namesake) => self.pair(*namesake, id),
@@ -92,7 +90,7 @@ impl Comparison<'_> {
         let mut found = Vec::new();
         // For each oneof of the reader, the fields that the writer has too.
         let mut shared = vec![Vec::new(); reader[read].oneofs.len()];
-        let mut surviving_oneofs: SortedSet<_> = reader[read].oneofs.iter().collect();
+        let mut surviving_oneofs: BTreeSet<_> = reader[read].oneofs.iter().collect();
         self.steps += STEPS_PER_FIELD
             * (reader.slots_of(read).count() + writer.slots_of(written).count() + shared.len());
         for slot in reader.slots_of(read).filter(is_field) {

@@ -1,8 +1,9 @@
 //! Prints the bytes of a message as JSON.
 
+use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
-use types::{ColdSort, SortedMap, base64};
+use types::base64;
 
 use super::well_known::{Form, form, has_null};
 use super::{DataError, TYPE, UNKNOWN, below, packed_type};
@@ -93,7 +94,7 @@ impl Decoder<'_, '_> {
     /// The items that count, by number, and the bytes of those that fit no field.
     fn sorted<'d>(self, id: Id, occurrences: &[Item<'d>]) -> Result<(Vec<Item<'d>>, Vec<u8>), DataError> {
         let (mut items, mut unknown) = (wire::items(occurrences)?, Vec::new());
-        let mut oneofs = SortedMap::<usize, Vec<Item<'d>>>::new();
+        let mut oneofs = BTreeMap::<usize, Vec<Item<'d>>>::new();
         items.retain(|item| {
             let fits = |slot: &&Slot| {
                 item.wire_type == slot.empty().wire_type
@@ -115,7 +116,7 @@ impl Decoder<'_, '_> {
         });
         items.extend(oneofs.into_values().flatten());
         if !items.is_sorted_by_key(|item| item.number) {
-            items.cold_sort_by_key(|item| item.number);
+            items.sort_by_key(|item| item.number);
         }
         Ok((items, unknown))
     }
@@ -161,7 +162,7 @@ impl Decoder<'_, '_> {
         items: &[Item<'_>],
         out: &mut String,
     ) -> Printed {
-        let mut entries = SortedMap::new();
+        let mut entries = BTreeMap::new();
         for item in items.chunks(1) {
             let items = self.only_known(entry, item)?;
             let name = match key_slot.holds.scalar() {

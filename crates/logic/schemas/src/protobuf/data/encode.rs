@@ -1,6 +1,7 @@
 //! Writes JSON as the bytes of a message, with the fields in the order of their numbers.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
+
 use types::base64;
 
 use super::well_known::{Form, form, has_null};
@@ -52,7 +53,7 @@ impl Encoder<'_> {
     }
 
     fn members(self, id: Id, members: &[&(String, Json)], out: &mut Vec<u8>) -> Written {
-        let (mut fields, mut oneofs, mut unknown) = (SortedMap::new(), SortedMap::new(), Vec::new());
+        let (mut fields, mut oneofs, mut unknown) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
         for (name, value) in members {
             if name == UNKNOWN {
                 unknown = bytes(value)?;

@@ -3,8 +3,6 @@
 //! Only Protobuf's and Confluent's own options are read, as in Confluent's registry. With any other option in the text, a serializer
 //! would no longer find the schema that it has registered there.
 
-use types::ColdSort;
-
 use super::options_of;
 use crate::protobuf::built_in::POOL;
 use crate::protobuf::pool::{Id, Slot, Type};
@@ -43,7 +41,7 @@ fn members(message: Id, occurrences: &[Item<'_>]) -> Result<Vec<(&'static Slot, 
         let list = || own.chunks(1).map(|item| value(slot, item)).collect::<Result<_, _>>().map(Value::List);
         members.push((slot, if slot.is_repeated() { list() } else { value(slot, &own) }?));
     }
-    members.cold_sort_by_key(|(slot, _)| (slot.extension, slot.position));
+    members.sort_by_key(|(slot, _)| (slot.extension, slot.position));
     Ok(members)
 }
 

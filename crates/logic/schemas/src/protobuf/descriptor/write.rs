@@ -1,8 +1,7 @@
 //! Turns a file into a descriptor. The messages of maps and groups come last, so that the indexes of payloads are those of the text.
 
+use std::collections::BTreeSet;
 use std::mem;
-
-use types::SortedSet;
 
 use super::write_options::{default_text, write_field};
 use super::{EDITION_2023, EDITIONS, ENUM, GROUP, MESSAGE, options_of};
@@ -25,7 +24,7 @@ pub(in crate::protobuf) fn write(linked: &Linked) -> (Vec<u8>, Option<SchemaErro
     if !file.package.is_empty() {
         writer.text(2, &file.package);
     }
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for ((kind, name), index) in
         file.imports.iter().filter(|(_, name)| !missing.contains(name) && seen.insert(name)).zip(0..)
     {
@@ -78,7 +77,7 @@ impl Writer<'_> {
         // In a descriptor of proto3, each optional field is alone in a oneof, whose name must be new.
         let mut oneofs: Vec<_> =
             message.oneofs.iter().map(|oneof| (oneof.name.clone(), &oneof.options[..])).collect();
-        let mut names = SortedSet::new();
+        let mut names = BTreeSet::new();
         names.extend(
             message
                 .fields

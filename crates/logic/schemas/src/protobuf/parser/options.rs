@@ -1,8 +1,7 @@
 //! Parses options, whose values are in Protobuf's text format.
 
+use std::collections::BTreeMap;
 use std::mem;
-
-use types::{ColdSort, SortedMap};
 
 use super::tokens::Tokens;
 use crate::protobuf::Checked;
@@ -26,8 +25,7 @@ impl Tokens<'_> {
             }
             self.require("]")?;
         }
-        options
-            .cold_sort_by_key(|option| ["default", "json_name"].iter().position(|last| *last == option.name));
+        options.sort_by_key(|option| ["default", "json_name"].iter().position(|last| *last == option.name));
         Ok(options)
     }
 
@@ -77,7 +75,7 @@ impl Tokens<'_> {
     /// The values of a name that is repeated become one list.
     fn members(&mut self, end: &str, depth: usize) -> Checked<Value> {
         self.take();
-        let (mut members, mut positions) = (Vec::<(String, Value)>::new(), SortedMap::new());
+        let (mut members, mut positions) = (Vec::<(String, Value)>::new(), BTreeMap::new());
         while !self.eat(end) {
             let name = self.member_name()?;
             self.eat(":");

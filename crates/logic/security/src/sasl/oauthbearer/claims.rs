@@ -1,16 +1,16 @@
 //! JSON objects in tokens. A name that occurs twice is refused: two programs might read different values.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, Visitor};
 use serde_json::Value;
-use types::SortedMap;
 
 use super::TokenError;
 
 /// The header or the claims of a token. A claim that is `null` counts as missing.
 #[derive(Debug)]
-pub(super) struct Claims(SortedMap<String, Value>);
+pub(super) struct Claims(BTreeMap<String, Value>);
 
 impl Claims {
     pub(super) fn parse(json: &[u8]) -> Result<Self, TokenError> {
@@ -70,7 +70,7 @@ impl<'de> Deserialize<'de> for Claims {
             }
 
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Claims, A::Error> {
-                let mut claims = SortedMap::new();
+                let mut claims = BTreeMap::new();
                 while let Some((name, value)) = map.next_entry::<String, Value>()? {
                     if claims.insert(name, value).is_some() {
                         return Err(A::Error::custom("a name occurs twice"));

@@ -1,6 +1,6 @@
 //! The first message of a client: `n,a=AUTHORIZATION,^Aauth=Bearer TOKEN^ANAME=VALUE^A^A`, where ^A is the byte 1.
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use crate::Secret;
 use crate::sasl::error::SaslError;
@@ -9,7 +9,7 @@ const SEPARATOR: char = '\u{1}';
 
 /// What a client adds to its token, such as the name of a cluster behind a common address (KIP-342).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Extensions(SortedMap<String, String>);
+pub struct Extensions(BTreeMap<String, String>);
 
 /// An extension that no message can contain.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,8 +1,7 @@
 //! Whole authentications, with the messages of RFC 7677 and those that Python's hashlib makes for SHA-512.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-
-use types::SortedSet;
 
 use super::server::ScramAnswer;
 use super::*;
@@ -28,7 +27,7 @@ impl ScramCredentials for Users {
         b"of this cluster".to_vec()
     }
 
-    fn iterations(&self, mechanism: ScramMechanism) -> SortedSet<u32> {
+    fn iterations(&self, mechanism: ScramMechanism) -> BTreeSet<u32> {
         // Those of SHA-512 have several.
         if mechanism == ScramMechanism::Sha512 { [4096, 8192, 10_000].into() } else { [4096].into() }
     }
@@ -129,7 +128,7 @@ fn an_unknown_user_has_as_many_iterations_as_some_known_one() {
     };
     let found: Vec<String> = (0..50).map(iterations).collect();
     assert_eq!(found, (0..50).map(iterations).collect::<Vec<_>>(), "it stays the same");
-    let different: SortedSet<&str> = found.iter().map(String::as_str).collect();
+    let different: BTreeSet<&str> = found.iter().map(String::as_str).collect();
     assert_eq!(different, ["10000", "4096", "8192"].into());
 }
 

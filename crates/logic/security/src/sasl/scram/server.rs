@@ -1,10 +1,10 @@
 //! The server's side. An unknown user goes through the same steps as a known one with a wrong password.
 
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::sync::Arc;
 
 use subtle::ConstantTimeEq;
-use types::SortedSet;
 
 use super::credential::{ITERATIONS, ScramCredential, ScramMechanism, random_text};
 use super::messages::{ClientFinal, ClientFirst};
@@ -26,8 +26,8 @@ pub trait ScramCredentials: Debug + Send + Sync {
     fn decoy_secret(&self) -> Vec<u8>;
 
     /// How often the passwords of users are hashed, each number once. Unknown users get one of them.
-    fn iterations(&self, _mechanism: ScramMechanism) -> SortedSet<u32> {
-        SortedSet::new()
+    fn iterations(&self, _mechanism: ScramMechanism) -> BTreeSet<u32> {
+        BTreeSet::new()
     }
 
     /// The secret of delegation tokens; `None` if the node has none.

@@ -1,5 +1,6 @@
 //! The cluster as the coordinator of groups knows it: the applied metadata, and the settings of groups.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
@@ -9,7 +10,7 @@ use group_coordinator::share::ShareGroupSettings;
 use group_coordinator::streams::StreamsGroupSettings;
 use group_coordinator::{Cluster, Topic};
 use metadata::{ConfigResource, ConfigResourceType, MetadataImage, TopicChange};
-use types::{Mutex, NodeId, PartitionIndex, SortedMap, TopicName, Uuid};
+use types::{Mutex, NodeId, PartitionIndex, TopicName, Uuid};
 
 /// The cluster as one image of the metadata has it.
 pub(super) struct BrokerCluster {
@@ -19,7 +20,7 @@ pub(super) struct BrokerCluster {
     /// Of groups that set nothing themselves.
     defaults: OnceLock<Arc<GroupConfig>>,
     /// Of the other groups that were asked for.
-    own: Mutex<SortedMap<String, Arc<GroupConfig>>>,
+    own: Mutex<BTreeMap<String, Arc<GroupConfig>>>,
 }
 
 impl fmt::Debug for BrokerCluster {

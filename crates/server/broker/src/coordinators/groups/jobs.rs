@@ -1,13 +1,14 @@
 //! Work that the shards leave to their callers, because it grows with the cluster: the assignment of a group, and the
 //! topics that match a pattern. It runs on the pool for blocking work, and continues if its caller stops waiting.
 
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Arc;
 
 use group_coordinator::consumer::ResolveTopics;
 use group_coordinator::topic_pattern::matching_topics;
 use group_coordinator::{GroupReply, GroupRequest, GroupShard};
-use types::{SortedSet, TopicName};
+use types::TopicName;
 
 use super::{GroupCoordinator, ShardCall};
 use crate::coordinators::{Ask, Asked, ShardReply};
@@ -72,7 +73,7 @@ impl GroupCoordinator {
             let group_id = resolve.group_id.clone();
             let resolved = groups.ports.blocking.run(move || {
                 let mut found = matching_topics(&resolve.regexes, resolve.cluster.topic_names());
-                let denied: SortedSet<TopicName> =
+                let denied: BTreeSet<TopicName> =
                     found.values().flatten().filter(|topic| !may_describe(topic)).cloned().collect();
                 found.values_mut().for_each(|topics| topics.retain(|topic| !denied.contains(topic)));
                 resolve.resolved(found)

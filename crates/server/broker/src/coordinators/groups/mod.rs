@@ -14,6 +14,7 @@ mod jobs;
 mod known;
 mod why;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
@@ -23,7 +24,7 @@ use group_coordinator::{
     ListedGroup,
 };
 use metadata::{MetadataImage, TopicChange};
-use types::{NodeId, PartitionIndex, SortedMap, TopicName, Uuid};
+use types::{NodeId, PartitionIndex, TopicName, Uuid};
 
 use super::{Asked, Coordinator, CoordinatorParts, EndOfTransaction, NotificationKind, ShardCall};
 use crate::fetch::DelayedFetches;
@@ -213,7 +214,7 @@ impl GroupCoordinator {
     }
 
     /// Notifies the shards that topics have been deleted.
-    pub(crate) fn topics_deleted(&self, topics: &SortedMap<TopicName, Uuid>) {
+    pub(crate) fn topics_deleted(&self, topics: &BTreeMap<TopicName, Uuid>) {
         self.shards
             .notify_all(NotificationKind::Event, || GroupRequest::TopicsDeleted { topics: topics.clone() });
     }

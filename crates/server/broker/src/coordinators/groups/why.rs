@@ -3,7 +3,7 @@
 use group_coordinator::GroupShard;
 use group_coordinator::classic::{AssignedMember, GroupWhy};
 use metadata::MetadataImage;
-use types::{ColdSort, Offset, TopicIdPartition, TopicPartition};
+use types::{Offset, TopicIdPartition, TopicPartition};
 use waits::{GroupWait, LaggingPartition};
 
 use super::{GroupCoordinator, OFFSETS_TOPIC};
@@ -111,7 +111,7 @@ impl GroupCoordinator {
             it.is_readable() && it.committed.is_none_or(|last| last.ago_ms >= SILENCE_MS)
         };
         let mut partitions: Vec<LaggingPartition> = lagging.filter(is_silent).collect();
-        partitions.cold_sort_by_key(|partition| std::cmp::Reverse(partition.lag()));
+        partitions.sort_by_key(|partition| std::cmp::Reverse(partition.lag()));
         let others = partitions.len().saturating_sub(LISTED_PARTITIONS_MAX);
         partitions.truncate(LISTED_PARTITIONS_MAX);
         let member = assigned.member.clone();

@@ -1,12 +1,13 @@
 //! Reads the records that are copied into dead letters.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use record::{AnyHeader, Batches, Limits, Record};
 use remote_storage::Cause;
 use storage::IoMode;
-use types::{Offset, SortedMap};
+use types::Offset;
 
 use crate::partition::{Isolation, Partition, PartitionReadError, ReadRequest, Source, TierError};
 use crate::share_groups::ShareGroups;
@@ -15,7 +16,7 @@ use crate::share_groups::ShareGroups;
 const READ_BYTES: usize = 1 << 20;
 
 /// The original records, by offset.
-pub(super) type Originals = SortedMap<i64, Record>;
+pub(super) type Originals = BTreeMap<i64, Record>;
 
 /// Why the originals were not read.
 pub(super) enum ReadFailure {

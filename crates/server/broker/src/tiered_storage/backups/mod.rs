@@ -26,6 +26,7 @@ mod stop;
 mod tail_removal;
 mod tails;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,10 +35,7 @@ use protocol::Request;
 use protocol::private_messages::catalog::DeletedTopic;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
-use types::{
-    LeaderEpoch, Mutex, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap, SortedSet, TopicIdPartition,
-    Uuid,
-};
+use types::{LeaderEpoch, Mutex, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
 use super::TieredStorage;
 use crate::partition::Partition;
@@ -64,24 +62,24 @@ struct State {
     /// The time of the newest catalog that this broker has written or listed.
     catalog_ms: Option<i64>,
     /// The offsets up to which `milena backup` waits for copies.
-    wanted: SortedMap<TopicIdPartition, Offset>,
+    wanted: BTreeMap<TopicIdPartition, Offset>,
     /// The offsets up to which this broker has written tails, as the leader in that epoch.
-    tails: SortedMap<TopicIdPartition, (LeaderEpoch, Offset)>,
+    tails: BTreeMap<TopicIdPartition, (LeaderEpoch, Offset)>,
     /// When the last round of tails began that has left nothing out, or else the first round.
     tails_complete_ms: Option<i64>,
     /// What the archive has of the partitions that this broker leads.
-    selected: SortedMap<TopicIdPartition, selected::Selected>,
+    selected: BTreeMap<TopicIdPartition, selected::Selected>,
     is_stopping: bool,
     /// What this broker led when its stop began. No other leader may follow who would save the last records.
-    led_at_stop: SortedMap<TopicIdPartition, LeaderEpoch>,
+    led_at_stop: BTreeMap<TopicIdPartition, LeaderEpoch>,
     /// The tiered partitions among them that no other broker has taken over. Their active segments are saved as tails.
-    left_at_stop: SortedSet<TopicIdPartition>,
+    left_at_stop: BTreeSet<TopicIdPartition>,
     /// Deleted topics that have packs, but were never in a catalog. The next one records their deletion.
     never_catalogued: Vec<DeletedTopic>,
     /// Why a log that has lost records does not go on.
     waiting_logs: Vec<String>,
     /// What fails, and why.
-    problems: SortedMap<&'static str, String>,
+    problems: BTreeMap<&'static str, String>,
 }
 
 /// Why a backup or a restore has failed, for the operator.

@@ -3,6 +3,8 @@
 //! A tail can stay for days: the segment of a tiered topic fills slowly, or a log has gone on without the tail's records. The keeper
 //! remembers the index of such a tail, so that it costs no requests to the store.
 
+use std::collections::BTreeMap;
+
 use backup::{Candidate, Ground};
 use config::StorageMode;
 use metadata::{ConfigResource, DISKLESS_FEATURE, MetadataImage};
@@ -10,7 +12,7 @@ use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{ListedParcel, ParcelKind};
 use storage::OffsetQuery;
 use tokio::time::{Instant, sleep};
-use types::{BrokerEpoch, Offset, SortedMap, TopicIdPartition, Uuid};
+use types::{BrokerEpoch, Offset, TopicIdPartition, Uuid};
 
 use super::pieces::{self, partition_of};
 use super::{Failed, PAUSE};
@@ -23,7 +25,7 @@ struct Known {
     /// When the tails were last listed.
     listing: Option<(Instant, Writers)>,
     /// By name, which is by age. The pieces are empty until the index is read.
-    tails: SortedMap<String, (ListedParcel, Vec<TailPiece>)>,
+    tails: BTreeMap<String, (ListedParcel, Vec<TailPiece>)>,
 }
 
 /// Without diskless topics, only a broker that stops writes tails, and its stop and its start change this.
@@ -82,7 +84,7 @@ impl TieredStorage {
         }
         // After the listing, so that the topics of all listed tails are known.
         let Ok(image) = self.current_image().await else { return Ok(()) };
-        let mut log_starts = SortedMap::new();
+        let mut log_starts = BTreeMap::new();
         let names: Vec<_> = known.tails.keys().cloned().collect();
         'tails: for name in names {
             let Some((tail, index)) = known.tails.get_mut(&name) else { continue };
@@ -117,7 +119,7 @@ impl TieredStorage {
         &self,
         piece: &TailPiece,
         image: &MetadataImage,
-        log_starts: &mut SortedMap<TopicIdPartition, Offset>,
+        log_starts: &mut BTreeMap<TopicIdPartition, Offset>,
     ) -> Option<Ground> {
         let id = partition_of(piece);
         let shard = self.ledger.shard(id).ok()?;

@@ -9,7 +9,7 @@ use remote_storage::Index;
 use storage::{FoundOffset, OffsetQuery, copied};
 use tiering::{Lineage, Span};
 use tokio::time::{Instant, timeout_at};
-use types::{ColdSort, Offset};
+use types::Offset;
 
 use super::cache::LoadedWindow;
 use crate::partition::{Partition, TierError};
@@ -72,7 +72,7 @@ impl TieredStorage {
         // The larger timestamp wins, and then the lower offset.
         let rank = |found: Option<FoundOffset>| found.map(|it| (it.timestamp_ms, -it.offset.0));
         let best_possible = |span: &Span| Some((span.segment.max_timestamp_ms, -span.segment.start.0));
-        spans.cold_sort_by_key(best_possible);
+        spans.sort_by_key(best_possible);
         while let Some(span) = spans.pop().filter(|span| best_possible(span) > rank(best)) {
             let found = self.read_with_backoff(partition, self.largest_in(partition, &span)).await?;
             if rank(found) > rank(best) {

@@ -1,6 +1,7 @@
 //! The cache of remote reads: the downloaded parts of segments (*windows*), the manifests and indexes of these segments, and the requested
 //! downloads.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use storage::{AbortedTransaction, SparseIndex, Window, WindowFile};
 use tiering::{RemoteSegment, Span};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
-use types::{Offset, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{Offset, TopicIdPartition, Uuid};
 
 use crate::partition::{Partition, TierError};
 
@@ -93,14 +94,14 @@ type DownloadKey = (TopicIdPartition, Offset);
 #[derive(Debug, Default)]
 pub(super) struct Cache {
     /// The windows, by segment id and end offset.
-    windows: SortedMap<(Uuid, Offset), CacheEntry>,
+    windows: BTreeMap<(Uuid, Offset), CacheEntry>,
     /// The prefetches, by segment id and first byte position.
-    pub(super) prefetches: SortedMap<(Uuid, u64), Prefetch>,
-    segments: SortedMap<Uuid, (SegmentInfo, Instant)>,
-    loading: SortedSet<DownloadKey>,
+    pub(super) prefetches: BTreeMap<(Uuid, u64), Prefetch>,
+    segments: BTreeMap<Uuid, (SegmentInfo, Instant)>,
+    loading: BTreeSet<DownloadKey>,
     /// The requested downloads that no task has started yet. Each of them also has an entry in `loading`.
     queued: Vec<DownloadRequest>,
-    failures: SortedMap<DownloadKey, (TierError, Instant)>,
+    failures: BTreeMap<DownloadKey, (TierError, Instant)>,
 }
 
 impl Cache {
@@ -158,7 +159,7 @@ impl Cache {
         let read =
             self.windows.iter().filter(|(_, entry)| entry.until > fresh).map(|((segment, _), _)| *segment);
         bytes_max.max(BYTES_MIN)
-            / (4 * read.collect::<SortedSet<_>>().len().max(self.loading.len()).max(1) as u64)
+            / (4 * read.collect::<BTreeSet<_>>().len().max(self.loading.len()).max(1) as u64)
     }
 
     pub(super) fn bytes(&self) -> u64 {

@@ -4,13 +4,14 @@
 //! second lookup of the same offset means that the group has not advanced. The record is then downloaded once, and its exact time is
 //! remembered.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use storage::IoMode;
 use tiering::RemoteSegment;
 use tokio::time::Instant;
-use types::{Offset, SortedMap, Uuid};
+use types::{Offset, Uuid};
 
 use super::cache::{DownloadRequest, LoadedWindow};
 use super::span_of;
@@ -23,7 +24,7 @@ const OFFSETS_MAX: usize = 1 << 16;
 
 /// The offsets that were looked up, by segment id. Each entry holds the record's timestamp, if known, and the time of the last lookup.
 #[derive(Debug, Default)]
-pub(super) struct RecordTimes(SortedMap<(Uuid, Offset), (Option<i64>, Instant)>);
+pub(super) struct RecordTimes(BTreeMap<(Uuid, Offset), (Option<i64>, Instant)>);
 
 impl RecordTimes {
     pub(super) fn expire(&mut self) {

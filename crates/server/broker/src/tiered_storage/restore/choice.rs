@@ -4,7 +4,7 @@ use backup::{Reversal, Source, chain_of, is_same_or_copy, is_wanted, restore_of,
 use config::StorageMode;
 use metadata::MetadataImage;
 use protocol::private_messages::catalog::{CatalogPartition, CatalogTopic};
-use types::{ColdSort, Uuid};
+use types::Uuid;
 
 use super::found::{Found, FoundTopic};
 use super::{AT_ONCE, Failed, Restore, all};
@@ -117,7 +117,7 @@ impl Restore<'_> {
                 && image.topics.by_id(id).is_some_and(|it| restore_of(image, &it.name).is_some())
         };
         let mut others: Vec<_> = found.into_iter().filter(|(id, _)| !is_copy(*id)).collect();
-        others.cold_sort_by(|(_, a), (_, b)| (&a.name, b.modified_ms).cmp(&(&b.name, a.modified_ms)));
+        others.sort_by(|(_, a), (_, b)| (&a.name, b.modified_ms).cmp(&(&b.name, a.modified_ms)));
         others.dedup_by(|(id, older), (_, newer)| {
             let is_repeated = older.name == newer.name;
             if is_repeated {

@@ -5,7 +5,7 @@ use backup::{Candidate, is_wanted};
 use config::StorageMode;
 use metadata::ConfigResource;
 use remote_storage::{ListedParcel, ParcelKind};
-use types::{ColdSort, Uuid};
+use types::Uuid;
 
 use super::{Failed, Restore, patiently, retried};
 use crate::TopicCreation;
@@ -45,7 +45,7 @@ impl Restore<'_> {
                 .filter(|it| is_wanted(Some(named), &it.name, it.topic_id))
                 .map(|it| (it.topic_id, it.name)),
         );
-        topics.cold_sort();
+        topics.sort();
         topics.dedup();
         let (image, selection) = (self.image(), self.tier.selection());
         let mode = |name: &str| StorageMode::of(image.configs.of(&ConfigResource::topic(name)));

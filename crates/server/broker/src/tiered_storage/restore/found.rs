@@ -1,12 +1,13 @@
 //! What a store has: segments, tails and packs.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use backup::{Reversal, Source, Stretch, chain_of, topic_in};
 use protocol::private_messages::catalog::CatalogTopic;
 use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{Cause, ListedParcel, ParcelKind, ParcelPart, SharedObjects, StoredSegment};
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use super::{Action, Failed, READS_AT_ONCE, Restore, all, retried};
 use crate::tiered_storage::backups::packs::PackName;
@@ -18,7 +19,7 @@ pub(super) struct FoundTopic {
     pub(super) name: String,
     /// When the newest segment or tail was written, or without any the newest pack, by the clock of the store.
     pub(super) modified_ms: i64,
-    pub(super) partitions: SortedMap<i32, FoundPartition>,
+    pub(super) partitions: BTreeMap<i32, FoundPartition>,
     /// Those whose pieces are not in `partitions` yet.
     pub(super) packs: Vec<ListedParcel>,
 }
@@ -40,13 +41,13 @@ pub(super) struct Writer {
 }
 
 /// By topic id.
-pub(super) type Found = SortedMap<Uuid, FoundTopic>;
+pub(super) type Found = BTreeMap<Uuid, FoundTopic>;
 
 impl Restore<'_> {
     /// The objects of the requested topic, or of all. Tails are read first: a source that runs deletes a tail only after its copy.
     #[io::boxed]
     pub(super) async fn find_objects(&self, source: Option<&Source>) -> Result<Found, Failed> {
-        let (mut found, mut shared, named) = (Found::new(), SortedMap::new(), self.request.topic.as_deref());
+        let (mut found, mut shared, named) = (Found::new(), BTreeMap::new(), self.request.topic.as_deref());
         let is_wanted =
             |name: &str, id| backup::is_wanted(named, name, id) && !config::INTERNAL_TOPICS.contains(&name);
         let only = self.named_source().filter(|_| self.action != Action::Restore);

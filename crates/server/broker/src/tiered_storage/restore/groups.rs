@@ -1,5 +1,7 @@
 //! Commits the offsets of the catalog's groups, before any member could read a restored topic and reset its position.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
@@ -8,7 +10,7 @@ use protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use protocol::private_messages::catalog::{CatalogGroup, CatalogOffset};
-use types::{ErrorCode, NodeId, SortedMap};
+use types::{ErrorCode, NodeId};
 
 use super::plan::PlannedTopic;
 use super::segments::Built;
@@ -29,7 +31,7 @@ impl Restore<'_> {
         } else {
             "committing the offsets of groups"
         });
-        let numbers: SortedMap<_, _> =
+        let numbers: BTreeMap<_, _> =
             topics.iter().enumerate().map(|(number, it)| (it.source.topic_id, number)).collect();
         let mut commits = Vec::new();
         for group in groups {

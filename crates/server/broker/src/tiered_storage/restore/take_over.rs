@@ -3,6 +3,8 @@
 //! The ledger gets the segments that it lacks, and leader epochs and producer ids pass those that the store has seen. The logs then go on
 //! from the store (`resumption`). If the store knows topics or settings that the cluster lacks, nothing is deleted before a second take-over.
 
+use std::collections::BTreeSet;
+
 use backup::{Replacement, Standing, topic_in};
 use config::{INTERNAL_TOPICS, StorageMode};
 use metadata::{ConfigResource, MetadataImage, TopicImage};
@@ -10,7 +12,7 @@ use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
 use remote_storage::Cause;
 use tiering::SegmentState;
-use types::{Offset, SortedSet, TopicIdPartition};
+use types::{Offset, TopicIdPartition};
 
 use super::found::{Found, FoundTopic};
 use super::segments::{SEGMENTS_OF_WRITE, started};
@@ -133,7 +135,7 @@ impl Restore<'_> {
         for (&partition, _) in topic.partitions.iter() {
             let id = TopicIdPartition { topic_id: topic.id, partition };
             let stored = found.partitions.get(&partition.0).into_iter().flat_map(|it| &it.segments);
-            let stored: SortedSet<_> = stored.map(|it| it.id.id).collect();
+            let stored: BTreeSet<_> = stored.map(|it| it.id.id).collect();
             let shard = self.tier.ledger.current(id).await?;
             let state = shard.state();
             let listed = state.ledger.tier(&id).finished_after(Offset(0)).map(|it| &it.segment);

@@ -1,6 +1,7 @@
 //! Looks at this cluster's own backup. A *check* is a dry run of its restore. `milena backup --verify` also reads every object, and looks
 //! for each record that a catalog of the period has called saved.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::{Coverage, Source, partition_in};
@@ -11,7 +12,7 @@ use record::Batches;
 use remote_storage::{Cause, ListedParcel, ParcelKind, StoreError, StoredSegment};
 use storage::OffsetQuery;
 use tiering::RemoteSegment;
-use types::{ColdSort, Offset, PartitionIndex, SortedSet, TopicIdPartition};
+use types::{Offset, PartitionIndex, TopicIdPartition};
 
 use super::found::Found;
 use super::plan::PlannedTopic;
@@ -78,8 +79,8 @@ impl Restore<'_> {
 
     /// Finds the segments that the ledger had `before` the listing and still has, and that are not `stored`.
     async fn check_tiers(&self, catalog: &Catalog, before: &[Arc<RemoteSegment>], stored: &[StoredSegment]) {
-        let stored: SortedSet<_> = stored.iter().map(|it| it.id.id).collect();
-        let missed: &SortedSet<_> =
+        let stored: BTreeSet<_> = stored.iter().map(|it| it.id.id).collect();
+        let missed: &BTreeSet<_> =
             &before.iter().map(|it| it.id.id).filter(|id| !stored.contains(id)).collect();
         if missed.is_empty() {
             return;
@@ -94,7 +95,7 @@ impl Restore<'_> {
                     .map(|it| it.start.0..it.end.0)
             };
             let mut present: Vec<_> = offsets(false).collect();
-            present.cold_sort_by_key(|it| it.start);
+            present.sort_by_key(|it| it.start);
             let name = format!("the tier of {}-{}", segments[0].id.topic, segments[0].id.partition.partition);
             offsets(true)
                 .flat_map(|it| backup::uncovered(it, &present))

@@ -1,13 +1,14 @@
 //! Compares the held logs with the store one after another, and refills them side by side. They take turns piece by piece, so a large log
 //! does not hold up a small one.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt, stream};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, timeout};
-use types::{LeaderEpoch, Mutex, SortedMap, TopicIdPartition};
+use types::{LeaderEpoch, Mutex, TopicIdPartition};
 
 use super::PAUSE;
 use super::refill::Refill;
@@ -30,7 +31,7 @@ struct Held {
 
 struct Resumption<'a> {
     tier: &'a TieredStorage,
-    logs: Mutex<SortedMap<TopicIdPartition, Held>>,
+    logs: Mutex<BTreeMap<TopicIdPartition, Held>>,
     turns: Semaphore,
 }
 

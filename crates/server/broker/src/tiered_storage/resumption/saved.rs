@@ -1,5 +1,6 @@
 //! What the store has of the held logs.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use backup::{Reversal, partition_in};
@@ -7,7 +8,7 @@ use protocol::private_messages::catalog::{Catalog, CatalogPartition};
 use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{ListedParcel, ParcelKind, ParcelPart};
 use tokio::time::Instant;
-use types::{Mutex, SortedMap, TopicIdPartition, Uuid};
+use types::{Mutex, TopicIdPartition, Uuid};
 
 use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
@@ -21,7 +22,7 @@ const PACK_MS_MAX: i64 = 120_000;
 
 /// Each with the place of its batches.
 pub(super) type Pieces = Vec<(TailPiece, ParcelPart)>;
-type ByPartition = SortedMap<TopicIdPartition, Pieces>;
+type ByPartition = BTreeMap<TopicIdPartition, Pieces>;
 
 /// Reads each object when a log first needs it.
 pub(super) struct Saved<'a> {

@@ -1,5 +1,6 @@
 //! Gets the batches of pointers. The sources of an object are tried in turn, until each batch has the checksum that its pointer names.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use record::ObjectId;
 use remote_storage::{Cause, SharedObjects};
 use storage::{LogError, OffsetQuery, ReadError};
 use tokio::time::timeout;
-use types::{NodeId, Offset, SortedMap, SortedSet};
+use types::{NodeId, Offset};
 use waits::TierWork;
 
 use super::Wanted;
@@ -29,8 +30,8 @@ const HOLDER_TIMEOUT: Duration = Duration::from_secs(2);
 /// A download gets a further second for each mebibyte.
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub(super) fn by_object(wanted: Wanted) -> SortedMap<ObjectId, Wanted> {
-    let mut objects = SortedMap::<_, Wanted>::new();
+pub(super) fn by_object(wanted: Wanted) -> BTreeMap<ObjectId, Wanted> {
+    let mut objects = BTreeMap::<_, Wanted>::new();
     wanted.into_iter().for_each(|one| objects.entry(one.1.pointer.object).or_default().push(one));
     objects
 }
@@ -86,7 +87,7 @@ impl TieredStorage {
     #[io::boxed]
     pub(super) async fn fill(&self, id: ObjectId, mut wanted: Wanted) -> Result<(), TierError> {
         wanted.sort_unstable_by_key(|(_, unfilled)| unfilled.pointer.position);
-        let partitions: SortedSet<_> = wanted.iter().map(|(it, _)| it.id()).collect();
+        let partitions: BTreeSet<_> = wanted.iter().map(|(it, _)| it.id()).collect();
         let mut left = wanted.clone();
         let outcome = self.try_sources(id, &mut left).await;
         if outcome.as_ref().is_err_and(is_loss) {

@@ -1,7 +1,7 @@
 //! The newest shared objects, in memory. In each zone one broker, the *holder*, has an object, and the others ask it for their ranges. So a
 //! zone downloads each object once.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,6 @@ use record::ObjectId;
 use remote_storage::Cause;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
-use types::SortedMap;
 
 use crate::partition::TierError;
 use crate::tiered_storage::TieredStorage;
@@ -23,7 +22,7 @@ const ENTRY_BYTES: usize = 1024;
 
 #[derive(Debug)]
 pub(super) struct HeldObjects {
-    objects: SortedMap<ObjectId, Held>,
+    objects: BTreeMap<ObjectId, Held>,
     /// Oldest first.
     order: VecDeque<(ObjectId, Instant)>,
     pub(super) bytes: usize,
@@ -41,7 +40,7 @@ struct Held {
 
 impl HeldObjects {
     pub(super) fn new(bytes_max: usize) -> Self {
-        Self { objects: SortedMap::new(), order: VecDeque::new(), bytes: 0, bytes_max }
+        Self { objects: BTreeMap::new(), order: VecDeque::new(), bytes: 0, bytes_max }
     }
 
     pub(super) fn has(&self, id: ObjectId) -> bool {

@@ -15,6 +15,7 @@ mod held;
 mod lost;
 mod upkeep;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,7 +23,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use io::Blocking;
 use remote_storage::SharedObjects;
 use tokio::sync::Notify;
-use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
 pub(crate) use fill_driver::run;
 
@@ -52,11 +53,11 @@ pub(super) struct Shared {
 
 #[derive(Debug, Default)]
 struct FillState {
-    requested: SortedSet<(TopicIdPartition, Offset)>,
+    requested: BTreeSet<(TopicIdPartition, Offset)>,
     /// The pointers whose fill is under way.
-    claimed: SortedSet<(TopicIdPartition, Offset)>,
+    claimed: BTreeSet<(TopicIdPartition, Offset)>,
     /// For each partition, the first batch whose fill has failed.
-    failed: SortedMap<TopicIdPartition, (Range<Offset>, TierError)>,
+    failed: BTreeMap<TopicIdPartition, (Range<Offset>, TierError)>,
 }
 
 /// The bytes of memory for diskless topics: half for held objects, and half for batches and their uploads.

@@ -1,6 +1,7 @@
 //! Looks at the logs with pointers every second. A shared object can be deleted only when all its batches are in the tier, and a log by itself
 //! rolls only at an append.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use config::StorageMode;
 use diskless::{ScratchBudget, ScratchOwner};
 use tokio::time::Instant;
-use types::{SortedMap, TopicIdPartition};
+use types::TopicIdPartition;
 
 use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
@@ -17,7 +18,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const SEGMENT_AGE_MAX: Duration = Duration::from_secs(3600);
 
 /// When a partition was last seen diskless, and when its scratch files were last seen in use.
-type Seen = SortedMap<TopicIdPartition, (Instant, Instant)>;
+type Seen = BTreeMap<TopicIdPartition, (Instant, Instant)>;
 
 pub(super) async fn run(tier: &Arc<TieredStorage>) {
     let mut seen = Seen::new();
@@ -65,7 +66,7 @@ impl TieredStorage {
 
     /// Scratch files may take half of the space that the logs leave on the fullest disk.
     fn relieve(&self, partitions: &[Arc<Partition>], owners: &[ScratchOwner]) {
-        let mut of_disks = SortedMap::new();
+        let mut of_disks = BTreeMap::new();
         partitions
             .iter()
             .for_each(|it| _ = of_disks.insert(it.log().path().parent().map(ToOwned::to_owned), it.log()));

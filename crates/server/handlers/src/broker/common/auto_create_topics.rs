@@ -1,8 +1,10 @@
 //! Topics that are created because a client has requested their metadata (`auto.create.topics.enable`).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use broker::{CoordinatorTopic, TopicCreation};
 use net::Request;
-use types::{ErrorCode, SortedMap, SortedSet};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::common::{internal_topics, topic_names};
@@ -13,9 +15,9 @@ pub(crate) async fn create(
     creation: &TopicCreation,
     authorizer: &Authorizer,
     request: &Request,
-    missing: SortedSet<String>,
-) -> SortedMap<String, ErrorCode> {
-    let mut answers = SortedMap::new();
+    missing: BTreeSet<String>,
+) -> BTreeMap<String, ErrorCode> {
+    let mut answers = BTreeMap::new();
     let mut topics = Vec::new();
     for name in missing {
         let may_create = authorizer.would_allow(&request.connection, Operation::Create, Resource::Cluster)

@@ -1,9 +1,8 @@
 //! Requests that name the same item twice. Kafka collects the items of a request in maps, so that each is processed and answered
 //! once.
 
-use types::sorted::Entry;
-
-use types::SortedMap;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 /// One item for each key, at the position of the first. Later items with the same key are passed to `absorb`.
 pub(crate) fn merge<T, K: Ord>(
@@ -14,7 +13,7 @@ pub(crate) fn merge<T, K: Ord>(
     if items.len() < 2 {
         return items;
     }
-    let mut places = SortedMap::new();
+    let mut places = BTreeMap::new();
     let mut kept: Vec<T> = Vec::with_capacity(items.len());
     for item in items {
         match places.entry(key(&item)) {
@@ -35,11 +34,11 @@ pub(crate) fn last_of_each<T, K: Ord>(items: Vec<T>, key: impl Fn(&T) -> K) -> V
 
 /// Where each key has its place in an answer that grows.
 #[derive(Debug)]
-pub(crate) struct Places<K>(SortedMap<K, usize>);
+pub(crate) struct Places<K>(BTreeMap<K, usize>);
 
 impl<K> Default for Places<K> {
     fn default() -> Self {
-        Self(SortedMap::new())
+        Self(BTreeMap::new())
     }
 }
 

@@ -1,8 +1,10 @@
 //! The endpoint of the leader, for clients that sent their request to another node (KIP-951).
 
+use std::collections::BTreeMap;
+
 use broker::{AppliedMetadata, NodeEndpoint};
 use protocol::messages::{fetch_response, produce_response};
-use types::{ErrorCode, NodeId, SortedMap, TopicIdPartition};
+use types::{ErrorCode, NodeId, TopicIdPartition};
 
 /// Adds a leader's endpoint to a Produce response, once.
 pub(crate) fn add_to_produce(
@@ -48,7 +50,7 @@ pub(crate) fn add_to_fetch(
 
 /// The leaders that a response to a member of a share group names.
 #[derive(Default)]
-pub(crate) struct ShareLeaders(pub(crate) SortedMap<i32, NodeEndpoint>);
+pub(crate) struct ShareLeaders(pub(crate) BTreeMap<i32, NodeEndpoint>);
 
 impl ShareLeaders {
     /// The id and the epoch of the partition's leader if the error means that the member should ask there, else zeros.

@@ -1,5 +1,6 @@
 //! What ShareFetch and ShareAcknowledge have in common: the checks of the member and of its acknowledgements.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use broker::Partitions;
@@ -7,7 +8,7 @@ use broker::share_groups::{AcknowledgeResults, ShareAcknowledge, ShareGroups};
 use net::Request;
 use share_coordinator::partition::{AcknowledgeType, Acknowledgement};
 use share_coordinator::sessions::{CLOSE_EPOCH, ShareMember};
-use types::{ErrorCode, SortedMap, TopicIdPartition};
+use types::{ErrorCode, TopicIdPartition};
 
 use super::errors;
 use crate::authorizer::{Authorizer, Operation, Resource};
@@ -22,7 +23,7 @@ pub(crate) type Refusal = (ErrorCode, Option<String>);
 pub(crate) type Batch = (i64, i64, Vec<i8>);
 
 /// The result of the acknowledgements of each partition, as the response reports it.
-pub(crate) type Acknowledged = SortedMap<TopicIdPartition, Result<(), Refusal>>;
+pub(crate) type Acknowledged = BTreeMap<TopicIdPartition, Result<(), Refusal>>;
 
 /// A ShareFetch or ShareAcknowledge request, with the services that both handlers use.
 #[derive(Clone, Copy)]
@@ -69,7 +70,7 @@ impl ShareCall<'_> {
         self,
         member: ShareMember,
         session_epoch: i32,
-        batches: SortedMap<TopicIdPartition, Vec<Batch>>,
+        batches: BTreeMap<TopicIdPartition, Vec<Batch>>,
         may_renew: bool,
     ) -> (ShareAcknowledge, Acknowledged) {
         let mut partitions = Vec::new();

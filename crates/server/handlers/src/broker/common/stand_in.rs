@@ -2,6 +2,7 @@
 //!
 //! The request is served as usual. If this broker acts for the leader, the leader's answer replaces NOT_LEADER_OR_FOLLOWER.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use broker::diskless::{ClientZone, Diskless};
@@ -14,7 +15,7 @@ use protocol::messages::{
     offset_for_leader_epoch_response, write_txn_markers_response,
 };
 use protocol::{Message, Reader, api};
-use types::{ErrorCode, NodeId, PartitionIndex, SortedMap};
+use types::{ErrorCode, NodeId, PartitionIndex};
 
 use crate::exchange;
 
@@ -54,7 +55,7 @@ by_partition! {
 }
 
 /// Replaces the refusals in a response with the answers that leaders have given. Adds the leaders without an answer to the map.
-type Merge = fn(&Request, &ClientZone, Bytes, &mut SortedMap<NodeId, Bytes>) -> Option<Response>;
+type Merge = fn(&Request, &ClientZone, Bytes, &mut BTreeMap<NodeId, Bytes>) -> Option<Response>;
 
 fn merge_of(key: i16) -> Option<Merge> {
     Some(match key {
@@ -87,7 +88,7 @@ pub(crate) fn completed(diskless: &Arc<Diskless>, request: Request, answer: Answ
     };
     let diskless = diskless.clone();
     Answer::Later(Box::pin(async move {
-        let (own, mut answers) = (own.await.into_bytes().unwrap_or_default(), SortedMap::new());
+        let (own, mut answers) = (own.await.into_bytes().unwrap_or_default(), BTreeMap::new());
         merge(&request, &zone, own.clone(), &mut answers);
         let relayed = join_all(answers.keys().map(|leader| diskless.relay(*leader, &request))).await;
         // Without the leader's answer the refusal stays, and the client asks again.
@@ -100,7 +101,7 @@ fn merge<M: ByPartition>(
     request: &Request,
     zone: &ClientZone,
     own: Bytes,
-    answers: &mut SortedMap<NodeId, Bytes>,
+    answers: &mut BTreeMap<NodeId, Bytes>,
 ) -> Option<Response> {
     let decode = |bytes| {
         let mut reader = Reader::new(bytes);

@@ -1,5 +1,7 @@
 //! The answer to a ShareFetch request, which lists the partitions that have records, errors or acknowledgements.
 
+use std::collections::BTreeMap;
+
 use broker::AppliedMetadata;
 use broker::diskless::ClientZone;
 use broker::share_groups::ShareRead;
@@ -10,7 +12,7 @@ use protocol::messages::share_fetch_response::{
     AcquiredRecords, LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareFetchResponse,
     ShareFetchableTopicResponse,
 };
-use types::{ErrorCode, SortedMap, TopicIdPartition, Uuid};
+use types::{ErrorCode, TopicIdPartition, Uuid};
 
 use crate::broker::common::node_endpoints::ShareLeaders;
 use crate::broker::common::share_members::{Acknowledged, Refusal};
@@ -19,13 +21,13 @@ use crate::exchange;
 /// Collects the results of the partitions for the answer.
 pub(super) struct Outcomes {
     lock_duration_ms: i32,
-    partitions: SortedMap<TopicIdPartition, PartitionData>,
+    partitions: BTreeMap<TopicIdPartition, PartitionData>,
     regions: Vec<FileRegion>,
 }
 
 impl Outcomes {
     pub(super) fn new(lock_duration_ms: i32) -> Self {
-        Self { lock_duration_ms, partitions: SortedMap::new(), regions: Vec::new() }
+        Self { lock_duration_ms, partitions: BTreeMap::new(), regions: Vec::new() }
     }
 
     pub(super) fn refused(&mut self, id: TopicIdPartition, (error, message): Refusal) {
@@ -65,7 +67,7 @@ impl Outcomes {
         listener: &str,
         zone: Option<&ClientZone>,
     ) -> Response {
-        let mut topics = SortedMap::<Uuid, Vec<_>>::new();
+        let mut topics = BTreeMap::<Uuid, Vec<_>>::new();
         let mut leaders = ShareLeaders::default();
         for (id, data) in self.partitions {
             let error = ErrorCode::from_code(data.error_code).unwrap_or(ErrorCode::None);

@@ -1,5 +1,6 @@
 //! Creates the internal topics of a topology with the rights and quotas of a member. No heartbeat waits for it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use broker::TopicCreation;
@@ -7,7 +8,7 @@ use broker::coordinators::groups::GroupCoordinator;
 use group_coordinator::streams::{InternalTopic, TopicsNotCreated};
 use net::Request;
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use types::{ErrorCode, SortedMap, TopicName};
+use types::{ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 
@@ -43,10 +44,10 @@ impl InternalTopics {
         });
     }
 
-    fn denied(&self, topics: &[InternalTopic]) -> SortedMap<TopicName, String> {
+    fn denied(&self, topics: &[InternalTopic]) -> BTreeMap<TopicName, String> {
         let (authorizer, connection) = (&self.authorizer, &self.client.connection);
         if authorizer.would_allow(connection, Operation::Create, Resource::Cluster) {
-            return SortedMap::new();
+            return BTreeMap::new();
         }
         let denied = topics
             .iter()
@@ -54,7 +55,7 @@ impl InternalTopics {
         denied.map(|it| (it.name.clone(), "the application is not allowed to CREATE it".to_owned())).collect()
     }
 
-    async fn ask_controller(&self, topics: &[InternalTopic]) -> SortedMap<TopicName, String> {
+    async fn ask_controller(&self, topics: &[InternalTopic]) -> BTreeMap<TopicName, String> {
         let outcomes =
             match self.creation.create(topics.iter().map(creatable).collect(), Some(&self.client)).await {
                 Ok(outcomes) => outcomes,

@@ -1,12 +1,13 @@
 //! The groups of a former source that a reversal affects.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use net::client::ApiConnection;
 use protocol::link_codes::LinkState;
 use protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use protocol::private_messages::link_response::DescribedLink;
-use types::{ErrorCode, Offset, SortedMap, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use crate::Links;
 use crate::findings::{note, problem, some_of};
@@ -33,7 +34,7 @@ impl Links {
         plan: &mut DescribedLink,
     ) -> Result<Vec<(Arc<ApiConnection>, SourceGroup, GroupOffsets)>, Refusal> {
         let cut = plan.mirrors.iter().filter(|it| it.state == LinkState::Cutting.code());
-        let stops = SortedMap::from_iter(cut.map(|it| (it.topic.as_str(), &it.partitions)));
+        let stops = BTreeMap::from_iter(cut.map(|it| (it.topic.as_str(), &it.partitions)));
         let stop_of = |name: &TopicPartition| {
             Some(Offset(stops.get(&*name.topic)?.get(name.partition.0 as usize)?.copied_end))
         };

@@ -4,6 +4,8 @@
 mod acls;
 mod groups;
 
+use std::collections::BTreeMap;
+
 use linking::epochs;
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
@@ -13,7 +15,7 @@ use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{
     DescribedLink, DescribedMirror, LinkFinding, LinkResponse, MirrorPartition,
 };
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicPartition};
 
 use super::{done, refused};
 use crate::Links;
@@ -220,8 +222,8 @@ impl Links {
         &self,
         topics: &[DescribedMirror],
         timestamp: i64,
-    ) -> SortedMap<TopicPartition, Offset> {
-        let (image, mut ends) = (self.image(), SortedMap::new());
+    ) -> BTreeMap<TopicPartition, Offset> {
+        let (image, mut ends) = (self.image(), BTreeMap::new());
         for node in Vec::<NodeId>::from_iter(image.cluster.unfenced_brokers().map(|it| it.id)) {
             let topics = topics.iter().filter_map(|it| image.topics.by_name(&it.topic)).map(|topic| {
                 let led = topic.partitions.iter().filter(|(_, it)| it.leader == Some(node));

@@ -4,13 +4,13 @@
 //! old. Tails that begin together would get old together, and a burst of writes delays the journal. So ripe tails are written earlier, at
 //! the rate of the appends. A failed write keeps its bytes, and the file's next append or sync reports the error.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until, timeout};
-use types::{SortedMap, SortedSet};
 
 use super::memory::Age;
 use super::pool::TICK;
@@ -32,7 +32,7 @@ impl TailPool {
     /// If a write does.
     #[boxed::boxed]
     pub async fn run(self, blocking: Blocking) {
-        let (mut writers, mut busy) = (TaskSet::<Arc<Path>>::new(), SortedSet::new());
+        let (mut writers, mut busy) = (TaskSet::<Arc<Path>>::new(), BTreeSet::new());
         let mut tick_at = Instant::now();
         loop {
             if writers.is_empty() && self.is_unused() {
@@ -65,7 +65,7 @@ impl TailPool {
     }
 
     /// What is due on each disk. It stays due until it is written.
-    pub(super) fn plan(&self, is_tick: bool) -> SortedMap<Arc<Path>, Writes> {
+    pub(super) fn plan(&self, is_tick: bool) -> BTreeMap<Arc<Path>, Writes> {
         let mut looks = Vec::new();
         let mut appended = self.visit(|tail| {
             let mut memory = tail.memory.lock();
@@ -83,7 +83,7 @@ impl TailPool {
         // The open chunks count, too.
         let mut unwritten = looks.iter().map(|((length, _), _)| length + self.chunk_bytes()).sum::<usize>();
         let (long, crowded) = (WRITE_BYTES_MAX.min(self.bytes() / 8), self.bytes() / 4 * 3);
-        let mut plan = SortedMap::<_, Writes>::new();
+        let mut plan = BTreeMap::<_, Writes>::new();
         for ((length, age), tail) in looks.into_iter().rev() {
             let write = match age {
                 Age::Idle => Write::Last,

@@ -12,6 +12,7 @@
 
 mod histogram;
 
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
@@ -19,7 +20,7 @@ use std::time::Duration;
 use metrics::{Metric, Page, items::requests};
 use protocol::api::{self, Api};
 use tokio::time::Instant;
-use types::{ErrorCode, Mutex, SortedMap};
+use types::{ErrorCode, Mutex};
 
 use self::histogram::{Distribution, Histogram};
 use super::response_order::Answered;
@@ -75,7 +76,7 @@ const METRICS: [(Stage, &str, &Metric, &Metric); STAGES] = [
 #[derive(Debug)]
 pub(super) struct RequestMetrics {
     shards: Box<[Shard]>,
-    errors: Mutex<SortedMap<(usize, i16), u64>>,
+    errors: Mutex<BTreeMap<(usize, i16), u64>>,
     window: Mutex<Window>,
 }
 
@@ -103,8 +104,8 @@ struct ApiCounts {
 /// The stages of all APIs at two earlier times.
 #[derive(Debug, Default)]
 struct Window {
-    older: SortedMap<usize, [Distribution; STAGES]>,
-    newer: SortedMap<usize, [Distribution; STAGES]>,
+    older: BTreeMap<usize, [Distribution; STAGES]>,
+    newer: BTreeMap<usize, [Distribution; STAGES]>,
     newer_since: Option<Instant>,
 }
 
@@ -177,8 +178,8 @@ impl RequestMetrics {
 
     /// Writes the requests of several servers together onto the page of metrics.
     pub(super) fn write<'a>(servers: impl Iterator<Item = &'a Self>, page: &mut Page) {
-        let mut counts: SortedMap<usize, ApiCounts> = SortedMap::new();
-        let mut errors: SortedMap<(usize, i16), u64> = SortedMap::new();
+        let mut counts: BTreeMap<usize, ApiCounts> = BTreeMap::new();
+        let mut errors: BTreeMap<(usize, i16), u64> = BTreeMap::new();
         let mut first = None;
         for server in servers {
             first = first.or(Some(server));
@@ -219,7 +220,7 @@ impl RequestMetrics {
 
 impl Window {
     /// Writes the stages since the start as counters, and those of the last minutes as quantiles.
-    fn write(&mut self, stages: SortedMap<usize, [Distribution; STAGES]>, page: &mut Page) {
+    fn write(&mut self, stages: BTreeMap<usize, [Distribution; STAGES]>, page: &mut Page) {
         let nothing = <[Distribution; STAGES]>::default();
         for (place, stages) in &stages {
             let name = name(*place);

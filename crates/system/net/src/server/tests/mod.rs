@@ -10,6 +10,7 @@ mod order;
 mod pieces;
 mod tls;
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use super::transport::Plain;
 use super::{FirstRequestLimits, Listener, ListenerSettings, Server, ServerSettings};
@@ -170,7 +171,7 @@ impl Journal {
 
 /// Events that a test lets happen by name.
 #[derive(Clone, Default)]
-struct Gates(Arc<Mutex<SortedMap<String, Arc<Notify>>>>);
+struct Gates(Arc<Mutex<BTreeMap<String, Arc<Notify>>>>);
 
 impl Gates {
     fn gate(&self, name: &str) -> Arc<Notify> {

@@ -30,12 +30,13 @@ mod saving;
 mod strangers;
 mod writing;
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
 use io::Entropy;
 use io::disk::SimulatedDisk;
-use types::{SortedMap, Uuid};
+use types::Uuid;
 
 use self::plan::Step;
 use self::promises::Promises;
@@ -52,9 +53,9 @@ struct Operator {
     /// Copies of that cluster's disks from an earlier step.
     older_disks: Vec<SimulatedDisk>,
     /// The topics that were deleted and not erased.
-    deleted: SortedMap<Uuid, &'static str>,
+    deleted: BTreeMap<Uuid, &'static str>,
     /// The deleted topics that older disks or an older catalog have brought back.
-    returned: SortedMap<Uuid, &'static str>,
+    returned: BTreeMap<Uuid, &'static str>,
 }
 
 pub(super) async fn tell(cluster: &Rc<Cluster>) {
@@ -65,8 +66,8 @@ pub(super) async fn tell(cluster: &Rc<Cluster>) {
         entropy: Entropy::from_seed(cluster.entropy.next_u64()),
         promises: Promises::default(),
         older_disks: Vec::new(),
-        deleted: SortedMap::new(),
-        returned: SortedMap::new(),
+        deleted: BTreeMap::new(),
+        returned: BTreeMap::new(),
     };
     operator.take_all(plan::steps(&operator.entropy)).await;
     operator.take_all(plan::further_steps(&cluster.plan, &operator.entropy)).await;

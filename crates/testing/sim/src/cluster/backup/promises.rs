@@ -1,6 +1,8 @@
 //! The records that backups have called saved, and how long each has to stay.
 
-use types::{SortedMap, SortedSet, Uuid};
+use std::collections::{BTreeMap, BTreeSet};
+
+use types::Uuid;
 
 use super::plan::{PERIOD_MS, is_compacted};
 use crate::cluster::ledger::PartitionId;
@@ -11,9 +13,9 @@ use crate::keyed::keyed;
 pub(super) struct Promises {
     pub(super) saved: Vec<Promise>,
     /// The values that consumers may see: all but those of transactions without a request to commit.
-    pub(super) visible: SortedSet<String>,
+    pub(super) visible: BTreeSet<String>,
     /// The partitions to which nothing has happened since a backup has saved them, with the group's offsets.
-    pub(super) unchanged: SortedMap<(String, i32), i64>,
+    pub(super) unchanged: BTreeMap<(String, i32), i64>,
 }
 
 /// A saved record.

@@ -1,16 +1,17 @@
 //! Each replica of a local topic cleans its own log, and keeps tombstones while its metadata has a replica out of sync. Here, that metadata
 //! can be older than `delete.retention.ms`. So a replica that is away for longer can miss the tombstones of that time, and keep their values.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use types::{NodeId, SortedMap};
+use types::NodeId;
 
 #[derive(Default)]
 pub(super) struct Absences {
     /// Since when each replica is out of sync, and the first offset that it may lack.
-    current: SortedMap<NodeId, (Duration, i64)>,
+    current: BTreeMap<NodeId, (Duration, i64)>,
     /// The starts and ends of the offsets that were written during long absences.
-    missed: SortedMap<i64, i64>,
+    missed: BTreeMap<i64, i64>,
 }
 
 impl Absences {

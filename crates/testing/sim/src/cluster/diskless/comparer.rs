@@ -1,10 +1,11 @@
 //! Reads one offset from all replicas, before and after their scratch files are dropped. A batch has the same bytes for ever, whether it comes
 //! from a shared object, from the tier, or from a disk to which it was recalled.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use record::{BatchHeader, Batches};
-use types::SortedMap;
 
 use super::plan::any;
 use crate::actors::reading::{content, fetch_request, has_no_pointer};
@@ -20,12 +21,12 @@ pub(super) struct Comparer {
     client: Client,
     searcher: Client,
     /// By their last offsets.
-    batches: SortedMap<(PartitionId, i64), Bytes>,
+    batches: BTreeMap<(PartitionId, i64), Bytes>,
 }
 
 impl Comparer {
     pub(super) fn new(client: Client, searcher: Client) -> Self {
-        Self { client, searcher, batches: SortedMap::new() }
+        Self { client, searcher, batches: BTreeMap::new() }
     }
 
     pub(super) async fn run(mut self) {

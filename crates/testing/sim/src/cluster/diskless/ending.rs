@@ -1,5 +1,6 @@
 //! After the last record: the cluster comes to rest, and goes back to what Apache Kafka can take over.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -7,7 +8,6 @@ use config::StorageMode;
 use io::Disk;
 use io::disk::OpenMode;
 use tokio::time::sleep;
-use types::SortedMap;
 
 use super::operator::{self, modes};
 use super::plan::any;
@@ -50,7 +50,7 @@ pub(super) async fn rest(client: &mut Client) {
 
 /// All topics become tiered or local, and the features are switched off. Not even a power failure brings a pointer back.
 pub(super) async fn go_back(client: &mut Client) {
-    let (cluster, mut targets) = (&client.cluster.clone(), SortedMap::new());
+    let (cluster, mut targets) = (&client.cluster.clone(), BTreeMap::new());
     insist(cluster, "switches_end", async || {
         for (topic, from) in modes(&*whole::image(cluster).ok_or(NO_LEADER)?) {
             let is_compacted = [TABLE, COMPACTED].contains(&topic);

@@ -1,10 +1,11 @@
 //! A producer with up to five requests for one partition in flight. They may be in different objects, whose uploads end in any order, and on
 //! both sides of a switch.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::produce_request::ProduceRequest;
-use types::{ErrorCode, SortedMap};
+use types::ErrorCode;
 
 use super::plan::any;
 use crate::actors::batch::{Sender, build, codec};
@@ -21,7 +22,7 @@ const BACKOFF: Duration = Duration::from_millis(60);
 pub(super) struct Pipeline {
     client: Client,
     producer_id: Option<i64>,
-    sequences: SortedMap<PartitionId, i32>,
+    sequences: BTreeMap<PartitionId, i32>,
     number: u64,
 }
 
@@ -30,7 +31,7 @@ type Batch = (Vec<String>, ProduceRequest);
 
 impl Pipeline {
     pub(super) fn new(client: Client) -> Self {
-        Self { client, producer_id: None, sequences: SortedMap::new(), number: 0 }
+        Self { client, producer_id: None, sequences: BTreeMap::new(), number: 0 }
     }
 
     /// Sends each batch until it is acknowledged.

@@ -1,5 +1,6 @@
 //! The bucket is copied at some moment between the faults. After the run, a new cluster restores from that copy, while its nodes fail.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -11,7 +12,6 @@ use protocol::private_messages::restore_response::{RestoreResponse, RestoredPart
 use record::{AnyBatch, Batches};
 use remote_storage::Key;
 use tokio::time::sleep;
-use types::{SortedMap, SortedSet};
 
 use super::operator::set_features;
 use super::plan::{MAIN, any};
@@ -38,11 +38,11 @@ type Named = (String, i32);
 /// What is left of a cluster.
 #[derive(Default)]
 pub(in crate::cluster) struct Remains {
-    objects: SortedMap<Key, Stored>,
+    objects: BTreeMap<Key, Stored>,
     at_ms: i64,
     /// How far the partitions were copied then; without those whose tier may be half deleted, because they have been local.
-    copied: SortedMap<Named, i64>,
-    histories: SortedMap<Named, History>,
+    copied: BTreeMap<Named, i64>,
+    histories: BTreeMap<Named, History>,
     table: Rc<Table>,
 }
 
@@ -50,7 +50,7 @@ pub(in crate::cluster) struct Remains {
 #[derive(Default)]
 struct History {
     /// The times and records of the batches, by their last offsets.
-    batches: SortedMap<i64, (i64, Bytes)>,
+    batches: BTreeMap<i64, (i64, Bytes)>,
     values: Vec<String>,
     committed: Vec<String>,
 }
@@ -60,7 +60,7 @@ impl Remains {
     pub(super) async fn of_some_moment(cluster: Rc<Cluster>, table: Rc<Table>) -> Self {
         let faults: Duration = cluster.plan.troubles.iter().map(|it| it.after).sum();
         let (at, mut local) =
-            (cluster.now() + faults * cluster.entropy.below(100) as u32 / 100, SortedSet::new());
+            (cluster.now() + faults * cluster.entropy.below(100) as u32 / 100, BTreeSet::new());
         let has_catalog =
             || cluster.bucket.content().objects.keys().any(|key| key.as_str().contains("milena/catalogs/"));
         while cluster.now() < at || !has_catalog() && !cluster.is_ending.get() {
@@ -86,7 +86,7 @@ impl Remains {
             objects,
             at_ms: cluster.clock().now_ms(),
             copied: copied.collect(),
-            histories: SortedMap::new(),
+            histories: BTreeMap::new(),
             table,
         }
     }

@@ -1,6 +1,7 @@
 //! A compacted topic with tombstones and aborted transactions. One client writes it, and another one reads it from its start, again and again.
 
 use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage};
 use record::BatchOptions;
-use types::{ProducerEpoch, ProducerId, Sequence, SortedMap, SortedSet};
+use types::{ProducerEpoch, ProducerId, Sequence};
 
 use super::absences::Absences;
 use crate::actors::batch::build_with;
@@ -152,7 +153,7 @@ impl Table {
     }
 
     /// Reads up to the last stable offset. Returns that, and the values whose tombstones were missing.
-    async fn scan(&self, client: &mut Client) -> Result<(i64, SortedSet<String>), Lost> {
+    async fn scan(&self, client: &mut Client) -> Result<(i64, BTreeSet<String>), Lost> {
         let (cluster, mut values, mut position, mut end) = (client.cluster.clone(), Vec::new(), 0, i64::MAX);
         let (id, mut patience) = (partition(&cluster), 0..10);
         while position < end {
@@ -188,7 +189,7 @@ impl Table {
         })
     }
 
-    fn judge(&self, cluster: &Cluster, values: &[String], end: i64) -> Result<SortedSet<String>, Violation> {
+    fn judge(&self, cluster: &Cluster, values: &[String], end: i64) -> Result<BTreeSet<String>, Violation> {
         let written = self.written.borrow();
         let mut later = written.iter();
         if let Some(value) = values.iter().find(|value| !later.any(|it| it.value == **value)) {
@@ -197,12 +198,11 @@ impl Table {
                 if is_repeated { "records_are_there_once" } else { "aborted_records_are_not_seen" };
             return Err(Violation::new(invariant, format!("{TABLE} has {value}")));
         }
-        let seen: SortedMap<_, _> =
+        let seen: BTreeMap<_, _> =
             values.iter().map(|value| (keyed(value).map(|it| it.key), value)).collect();
-        let last: SortedMap<_, _> =
-            written.iter().map(|it| (keyed(&it.value).map(|it| it.key), it)).collect();
+        let last: BTreeMap<_, _> = written.iter().map(|it| (keyed(&it.value).map(|it| it.key), it)).collect();
         let is_tombstone = |value: &str| keyed(value).is_some_and(|it| it.is_tombstone);
-        let (mut undead, mut removed) = (SortedSet::new(), 0);
+        let (mut undead, mut removed) = (BTreeSet::new(), 0);
         for (key, Written { value, offset, .. }) in
             last.into_iter().filter(|(_, it)| it.is_committed && it.offset < end)
         {

@@ -1,5 +1,6 @@
 //! Looks at the logs, the ledger and the bucket during the whole run.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use record::{Batches, Pointer};
 use storage::Log;
 use tiering::{Event, Ledger, Lineage, SegmentState};
 use tokio::time::sleep;
-use types::{NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap, SortedSet, TopicIdPartition, Uuid};
+use types::{NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
 use super::operator::modes;
 use super::table::Table;
@@ -28,15 +29,15 @@ const LOST_MS: i64 = 3_000;
 
 const MEMORY_BUDGET: usize = 256 << 20;
 
-type Replicas = SortedMap<TopicIdPartition, Vec<(Place, Arc<Log>)>>;
+type Replicas = BTreeMap<TopicIdPartition, Vec<(Place, Arc<Log>)>>;
 
 #[derive(Default)]
 struct Watch {
     /// The newest committed metadata.
     image: Arc<MetadataImage>,
-    shards: SortedMap<TopicIdPartition, Shard>,
+    shards: BTreeMap<TopicIdPartition, Shard>,
     /// A restatement repeats events, which count once.
-    counted: SortedSet<(Uuid, u8)>,
+    counted: BTreeSet<(Uuid, u8)>,
 }
 
 /// A partition of the ledger.
@@ -106,7 +107,7 @@ impl Watch {
         else {
             return;
         };
-        let (before, counts) = (SortedMap::from_iter(modes(&self.image)), &mut *cluster.counts.borrow_mut());
+        let (before, counts) = (BTreeMap::from_iter(modes(&self.image)), &mut *cluster.counts.borrow_mut());
         for (topic, mode) in modes(&image).into_iter().filter(|(topic, mode)| before.get(topic) != Some(mode))
         {
             cluster.trace.line("watch", &format!("{topic} is {mode:?}"));
@@ -155,7 +156,7 @@ impl Watch {
     /// Each pointer of each replica, committed or not, has its object or a finished copy. Only the store may have lost it.
     fn check_pointers(&self, cluster: &Cluster, replicas: &Replicas) -> Result<(), String> {
         let content = cluster.bucket.content();
-        let objects: SortedSet<_> =
+        let objects: BTreeSet<_> =
             content.objects.keys().chain(content.lost.keys()).filter_map(shared_id).collect();
         for (id, (node, log)) in replicas.iter().flat_map(|(id, logs)| logs.iter().map(move |it| (id, it))) {
             let is_replica = self
@@ -192,12 +193,12 @@ impl Watch {
 }
 
 /// The segments of a ledger, with their states.
-fn listed(ledger: &Ledger) -> SortedSet<(Uuid, u8)> {
+fn listed(ledger: &Ledger) -> BTreeSet<(Uuid, u8)> {
     ledger.tiers().flat_map(|(_, tier)| tier.entries()).map(|it| (it.segment.id.id, it.state as u8)).collect()
 }
 
 /// Traces and counts an event, unless it is repeated.
-fn note(cluster: &Cluster, event: &Event, counted: &mut SortedSet<(Uuid, u8)>) {
+fn note(cluster: &Cluster, event: &Event, counted: &mut BTreeSet<(Uuid, u8)>) {
     let counts = &mut *cluster.counts.borrow_mut();
     let (id, what) = match event {
         Event::Started(it) if counted.insert((it.id.id, SegmentState::CopyStarted as u8)) => {

@@ -1,8 +1,9 @@
 //! When the queue is empty: each committed record that the logs have kept is accepted or a dead letter, and no aborted one was delivered.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::fetch_response::PartitionData;
 use record::{Batches, Limits};
-use types::SortedMap;
 
 use super::{COMPACTED, LETTERS, Queue, SHED, partitions};
 use crate::actors::reading::{content, records_from};
@@ -50,7 +51,7 @@ fn judge(
     }
     if topic == COMPACTED {
         // An earlier leader may have compacted more than this one.
-        let last: SortedMap<_, _> =
+        let last: BTreeMap<_, _> =
             due.iter().map(|value| (keyed(value).map(|it| it.key), value.clone())).collect();
         due = last.into_values().collect();
     }
@@ -95,7 +96,7 @@ fn batches(data: &PartitionData) -> Batches {
 
 /// `None` if a letter cannot be read.
 fn note_letters(cluster: &Cluster, queue: &Queue, data: &PartitionData) -> Option<()> {
-    let places: SortedMap<_, _> =
+    let places: BTreeMap<_, _> =
         partitions(cluster).into_iter().map(|id| (cluster.ledger.borrow().place(id), id)).collect();
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     for batch in batches(data) {

@@ -5,9 +5,8 @@
 //!
 //! Locks are a leader's own. One that is replaced and does not know it yet may deliver what its successor has delivered, as in Kafka.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-use types::{SortedMap, SortedSet};
 
 use super::DELIVERIES_MAX;
 use crate::cluster::ledger::PartitionId;
@@ -52,14 +51,14 @@ struct History {
 #[derive(Default)]
 pub(super) struct Deliveries {
     /// The offsets of the reset; none before the first one.
-    starts: SortedMap<PartitionId, i64>,
-    records: SortedMap<RecordId, History>,
+    starts: BTreeMap<PartitionId, i64>,
+    records: BTreeMap<RecordId, History>,
     /// The values that a member has accepted, confirmed or not, or that are dead letters.
-    ended: SortedSet<String>,
+    ended: BTreeSet<String>,
 }
 
 impl Deliveries {
-    pub(super) fn after_reset(starts: SortedMap<PartitionId, i64>) -> Self {
+    pub(super) fn after_reset(starts: BTreeMap<PartitionId, i64>) -> Self {
         Self { starts, ..Self::default() }
     }
 

@@ -1,5 +1,7 @@
 //! What an operator does with the share group while nothing fails: its settings, its lag, a reset.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
@@ -9,7 +11,6 @@ use protocol::messages::describe_share_group_offsets_request::{
 use protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
 };
-use types::SortedMap;
 
 use super::{DELIVERIES_MAX, GROUP, LETTERS, LOCK, partitions};
 use crate::cluster::client::Client;
@@ -46,7 +47,7 @@ pub(super) async fn configure(client: &mut Client) {
 }
 
 /// Waits until the group has no lag, and returns its offsets.
-pub(super) async fn await_empty(client: &mut Client, invariant: &'static str) -> SortedMap<PartitionId, i64> {
+pub(super) async fn await_empty(client: &mut Client, invariant: &'static str) -> BTreeMap<PartitionId, i64> {
     let group = DescribeShareGroupOffsetsRequestGroup {
         group_id: GROUP.to_owned(),
         topics: None,
@@ -68,7 +69,7 @@ pub(super) async fn await_empty(client: &mut Client, invariant: &'static str) ->
     .await
 }
 
-pub(super) async fn reset(client: &mut Client, offsets: &SortedMap<PartitionId, i64>) {
+pub(super) async fn reset(client: &mut Client, offsets: &BTreeMap<PartitionId, i64>) {
     let cluster = client.cluster.clone();
     for (&id, &start_offset) in offsets {
         let partition = AlterShareGroupOffsetsRequestPartition {

@@ -1,9 +1,10 @@
 //! A member's share session with one broker: ShareFetch and ShareAcknowledge.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use protocol::Records;
 use protocol::messages::{share_acknowledge_request as acknowledge, share_fetch_request as fetch};
 use record::{AnyBatch, Batches, Limits};
-use types::{SortedMap, SortedSet};
 
 use super::GROUP;
 use super::deliveries::{Delivery, Verdict};
@@ -14,7 +15,7 @@ use crate::cluster::network::Place;
 use crate::cluster::whole::{led_epoch, locking_epoch};
 
 /// Acknowledgements, in the order of their offsets.
-pub(super) type Verdicts = SortedMap<PartitionId, Vec<(i64, Verdict)>>;
+pub(super) type Verdicts = BTreeMap<PartitionId, Vec<(i64, Verdict)>>;
 
 /// The topics of either request.
 macro_rules! topics {
@@ -39,7 +40,7 @@ macro_rules! topics {
 #[derive(Default)]
 pub(super) struct Answer {
     /// The partitions whose acknowledgements have no error.
-    pub(super) confirmed: SortedSet<PartitionId>,
+    pub(super) confirmed: BTreeSet<PartitionId>,
     pub(super) deliveries: Vec<Delivery>,
 }
 
@@ -47,21 +48,21 @@ pub(super) struct Answer {
 pub(super) struct Session {
     pub(super) node: Place,
     /// The partitions to read.
-    pub(super) wanted: SortedSet<PartitionId>,
+    pub(super) wanted: BTreeSet<PartitionId>,
     /// Those that the broker has in the session.
-    named: SortedSet<PartitionId>,
+    named: BTreeSet<PartitionId>,
     epoch: i32,
 }
 
 impl Session {
     pub(super) fn new(node: Place) -> Self {
-        Self { node, wanted: SortedSet::new(), named: SortedSet::new(), epoch: 0 }
+        Self { node, wanted: BTreeSet::new(), named: BTreeSet::new(), epoch: 0 }
     }
 
     pub(super) async fn fetch(&mut self, client: &mut Client, verdicts: Verdicts) -> Result<Answer, Lost> {
         let (request, cluster, node) =
             (self.fetch_request(client, verdicts), client.cluster.clone(), self.node);
-        let epochs: SortedMap<_, _> =
+        let epochs: BTreeMap<_, _> =
             self.named.iter().map(|id| (*id, locking_epoch(&cluster, node, *id))).collect();
         let asked_at = cluster.now();
         let response = client.call(node, &request).await?;
@@ -159,8 +160,8 @@ impl Session {
 }
 
 /// By offset. A record that cannot be read looks like a hole, and the audit misses it.
-fn values(records: &Records) -> SortedMap<i64, String> {
-    let mut values = SortedMap::new();
+fn values(records: &Records) -> BTreeMap<i64, String> {
+    let mut values = BTreeMap::new();
     let Records::Bytes(bytes) = records else { return values };
     for batch in Batches::new(bytes.clone()) {
         if let Ok(AnyBatch::Batch(batch)) = batch

@@ -1,10 +1,11 @@
 //! A member of the share group. It accepts, releases, rejects and renews; sometimes it is slower than its locks, or crashes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
 use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
-use types::{ErrorCode, SortedMap, SortedSet};
+use types::ErrorCode;
 
 use super::deliveries::{Delivery, Verdict};
 use super::session::{Session, Verdicts};
@@ -29,7 +30,7 @@ pub(super) struct Worker {
     epoch: i32,
     heartbeat_at: Duration,
     assigned: Vec<PartitionId>,
-    sessions: SortedMap<Place, Session>,
+    sessions: BTreeMap<Place, Session>,
 }
 
 impl Worker {
@@ -62,7 +63,7 @@ impl Worker {
     async fn heartbeat(&mut self) {
         let cluster = self.client.cluster.clone();
         let name = |id: PartitionId| cluster.ledger.borrow().name(id.0).to_owned();
-        let topics: SortedSet<_> = partitions(&cluster).into_iter().map(name).collect();
+        let topics: BTreeSet<_> = partitions(&cluster).into_iter().map(name).collect();
         let is_full = self.epoch == 0 || self.client.coordinator.is_none();
         let request = ShareGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),

@@ -11,12 +11,12 @@ mod owners;
 mod topology;
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
 use protocol::messages::streams_group_describe_response::DescribedGroup;
 use tokio::task::{JoinHandle, spawn_local};
-use types::SortedMap;
 
 use self::member::Member;
 use self::owners::Owners;
@@ -66,7 +66,7 @@ impl Application {
 
     /// The members run what the coordinator says: each task once, and each with a store once more as a standby in another process.
     fn is_stable(&self, group: &DescribedGroup, partitions: i32) -> bool {
-        let told: SortedMap<_, _> = group
+        let told: BTreeMap<_, _> = group
             .members
             .iter()
             .map(|it| (it.member_id.clone(), tasks!(it.assignment.active_tasks)))

@@ -3,9 +3,8 @@
 //! A fenced member runs its tasks until it learns of that. So if two run the same task, one of them has to be fenced already: the
 //! coordinator must not accept later heartbeats of both.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-use types::{SortedMap, SortedSet};
 
 use super::topology::Tasks;
 use crate::invariants::Violation;
@@ -17,20 +16,20 @@ struct Overlap {
     /// The coordinator's leader epoch. One that is replaced does not know who is fenced.
     coordinator_epoch: Option<i32>,
     /// Those of the two that may have been fenced.
-    suspects: SortedSet<String>,
+    suspects: BTreeSet<String>,
 }
 
 /// The tasks of all members.
 #[derive(Default)]
 pub(super) struct Owners {
-    running: SortedMap<String, Tasks>,
+    running: BTreeMap<String, Tasks>,
     overlaps: Vec<Overlap>,
     coordinator_epoch: Option<i32>,
 }
 
 impl Owners {
     /// By member id.
-    pub(super) fn running(&self) -> &SortedMap<String, Tasks> {
+    pub(super) fn running(&self) -> &BTreeMap<String, Tasks> {
         &self.running
     }
 

@@ -1,9 +1,10 @@
 //! The application's topology, and its tasks in messages.
 
+use std::collections::BTreeSet;
+
 use protocol::messages::streams_group_heartbeat_request::{
     KeyValue, Subtopology, TaskIds, TopicInfo, Topology,
 };
-use types::SortedSet;
 
 /// The subtopology that reads the clients' topic.
 pub(super) const STATELESS: &str = "0";
@@ -12,7 +13,7 @@ pub(super) const STATEFUL: &str = "1";
 pub(super) const INTERNAL_TOPICS: [&str; 2] = ["app-keys-repartition", "app-counts-changelog"];
 
 /// Subtopologies and partitions.
-pub(super) type Tasks = SortedSet<(String, i32)>;
+pub(super) type Tasks = BTreeSet<(String, i32)>;
 
 /// The [`Tasks`] in a list of any response.
 macro_rules! tasks {

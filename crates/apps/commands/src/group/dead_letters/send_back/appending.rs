@@ -7,7 +7,7 @@ use client::producer::repeatable::{self, Fate};
 use client::producer::{Acks, Codec, Compression, HeaderRef, ProducerRecord};
 use record_formats::sending::TopicRules;
 use terminal::failure::Failure;
-use types::{ColdCollect, ErrorCode, ProducerId, TopicPartition};
+use types::{ErrorCode, ProducerId, TopicPartition};
 
 use super::Sending;
 use crate::group::dead_letters::batches::{Batches, Entry, letters_of};
@@ -101,8 +101,7 @@ impl Sending<'_> {
         batches: Vec<(TopicPartition, Vec<Entry>)>,
     ) -> Result<Vec<(TopicPartition, Vec<Entry>, Fate)>, Failure> {
         let client = self.admin.client();
-        let asked =
-            batches.iter().map(|(partition, _)| (partition.clone(), OffsetSpec::Latest)).cold_collect();
+        let asked = batches.iter().map(|(partition, _)| (partition.clone(), OffsetSpec::Latest)).collect();
         let mut ends = self.admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await?;
         let ProducerId(producer_id) = repeatable::new_producer_id(client).await?;
         let (mut announced, mut ready, mut results) = (Vec::new(), Vec::new(), Vec::new());

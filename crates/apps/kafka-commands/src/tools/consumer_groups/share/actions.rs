@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::admin::Admin;
-use types::{ColdCollect, ErrorCode, Offset};
+use types::{ErrorCode, Offset};
 
 use super::super::{cause, delete, named_partitions, print_error, reset};
 use super::SHARE;
@@ -20,7 +20,7 @@ pub(super) async fn delete(admin: &Admin, options: &Options) -> Outcome {
 }
 
 pub(super) async fn delete_offsets(admin: &Admin, options: &Options) -> Outcome {
-    let topics: BTreeSet<String> = options.all("topic").into_iter().map(str::to_owned).cold_collect();
+    let topics: BTreeSet<String> = options.all("topic").into_iter().map(str::to_owned).collect();
     connect::reach(admin, "deleteShareGroupOffsets(api=FIND_COORDINATOR)").await?;
     let deleted = admin.delete_share_group_offsets(options.text("group")?, &topics).await;
     let error_of = |topic| {
@@ -75,14 +75,11 @@ async fn new_offsets(admin: &Admin, options: &Options, group: &str) -> Outcome<V
     partitions
         .extend(current.iter().filter(|_| !options.has("topic")).map(|(partition, _)| partition.clone()));
     reset::check_partitions(admin, &partitions).await?;
-    let current = current
-        .into_iter()
-        .filter_map(|(partition, it)| Some((partition, it.start_offset?.0)))
-        .cold_collect();
+    let current =
+        current.into_iter().filter_map(|(partition, it)| Some((partition, it.start_offset?.0))).collect();
     let offsets = reset::planned(admin, options, group, &partitions, &current).await?;
     if options.has("execute") {
-        let starts =
-            offsets.iter().map(|(partition, offset)| (partition.clone(), Offset(*offset))).cold_collect();
+        let starts = offsets.iter().map(|(partition, offset)| (partition.clone(), Offset(*offset))).collect();
         all(admin.alter_share_group_offsets(group, &starts).await?)?;
     }
     Ok(offsets.iter().map(|(it, offset)| row![group, it.topic, it.partition, offset]).collect())

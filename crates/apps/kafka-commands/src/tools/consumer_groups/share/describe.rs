@@ -1,7 +1,6 @@
 //! `kafka-share-groups --describe`.
 
 use client::admin::{Admin, GroupDescription, GroupMember};
-use types::ColdSort;
 
 use super::super::cause;
 use super::super::describe::{NONE, assignment, coordinator, partitions};
@@ -17,7 +16,7 @@ pub(super) async fn describe(admin: &Admin, options: &Options) -> Outcome {
     connect::reach(admin, "describeShareGroups(api=FIND_COORDINATOR)").await?;
     for (name, mut group) in all(admin.describe_share_groups(&groups).await?)? {
         let is_of_offsets = options.count(&["members", "state"]) == 0;
-        group.members.cold_sort_by(|one, other| one.member_id.cmp(&other.member_id));
+        group.members.sort_by(|one, other| one.member_id.cmp(&other.member_id));
         let lines = match options.has("members") {
             _ if is_of_offsets => offsets(admin, &name, is_verbose).await?,
             true => members(&group, is_verbose),

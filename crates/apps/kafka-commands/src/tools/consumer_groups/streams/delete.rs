@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, StreamsTopology};
-use types::{ColdCollect, ErrorCode};
+use types::ErrorCode;
 
 use super::super::{delete, print_error, print_failure};
 use super::{ALL_INTERNAL, NAMED_INTERNAL, STREAMS, described};
@@ -54,7 +54,7 @@ pub(super) async fn topics_after_reset(
 ) -> Outcome {
     let names = match options.has(ALL_INTERNAL) {
         true => internal_topics(group, topology)?,
-        false => options.all(NAMED_INTERNAL).into_iter().map(str::to_owned).cold_collect(),
+        false => options.all(NAMED_INTERNAL).into_iter().map(str::to_owned).collect(),
     };
     let action = format!("Deleting internal topics for group '{group}'");
     match delete_topics(admin, &names).await.into_values().next() {
@@ -71,7 +71,7 @@ pub(super) async fn topics_after_reset(
 fn internal_topics(group: &str, topology: &StreamsTopology) -> Outcome<BTreeSet<String>> {
     let (prefix, pattern) = (format!("{group}-"), TopicFilter::verbatim(INTERNAL)?);
     let parts = || topology.subtopologies.iter();
-    let sources: BTreeSet<_> = parts().flat_map(|it| &it.source_topics).cold_collect();
+    let sources: BTreeSet<_> = parts().flat_map(|it| &it.source_topics).collect();
     let (internal, others): (BTreeSet<_>, _) = parts()
         .flat_map(|it| it.repartition_source_topics.iter().chain(&it.changelog_topics))
         .map(|topic| topic.name.clone())
@@ -92,7 +92,7 @@ async fn delete_topics(admin: &Admin, names: &BTreeSet<String>) -> BTreeMap<Stri
     }
     let deleted = admin.delete_topics(&Vec::from_iter(names.clone())).await;
     let error_of = |name| deleted.as_ref().map_or_else(Some, |results| results.get(name)?.as_ref().err());
-    names.iter().filter_map(|name| Some((name.clone(), error_of(name)?.into()))).cold_collect()
+    names.iter().filter_map(|name| Some((name.clone(), error_of(name)?.into()))).collect()
 }
 
 #[cfg(test)]

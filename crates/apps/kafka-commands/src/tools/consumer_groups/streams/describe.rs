@@ -6,7 +6,6 @@ use client::admin::{
     Admin, OffsetSpec, StoredTopologyDescription, StreamsAssignment, StreamsGroupDescription, StreamsMember,
     StreamsTask, StreamsTopology,
 };
-use types::{ColdCollect, ColdSort};
 
 use super::super::describe::{NONE, address};
 use super::super::print_error;
@@ -27,7 +26,7 @@ pub(super) async fn describe(admin: &Admin, options: &Options) -> Outcome {
     let (is_verbose, mut ending) = (options.has("verbose"), Ok(()));
     for name in names {
         let (mut group, topology) = described(admin, options, &name).await?;
-        group.members.cold_sort_by(|one, other| one.member_id.cmp(&other.member_id));
+        group.members.sort_by(|one, other| one.member_id.cmp(&other.member_id));
         if options.has("topology") {
             ending = ending.and(print_topology(&group));
         } else if options.has("state") {
@@ -72,7 +71,7 @@ async fn offsets(
     is_verbose: bool,
 ) -> Outcome<Vec<String>> {
     let tasks = group.members.iter().flat_map(|member| &member.assignment.active);
-    let partitions: BTreeSet<_> = tasks.flat_map(|task| topology.partitions_of(task)).cold_collect();
+    let partitions: BTreeSet<_> = tasks.flat_map(|task| topology.partitions_of(task)).collect();
     // Before the ends, so that no lag is negative.
     let committed =
         admin.list_group_offsets(&group.group).await.map_err(|error| Stop::from(error).unchecked())?;

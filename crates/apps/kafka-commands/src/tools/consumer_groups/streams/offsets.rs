@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::admin::{Admin, Subtopology};
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition};
 
 use super::super::{cause, delete, named_partitions, print_error, reset};
 use super::delete::topics_after_reset;
@@ -66,8 +66,7 @@ async fn new_offsets(admin: &Admin, options: &Options, group: &str) -> Outcome<O
     };
     if options.count(&["shift-by", "to-current"]) > 0 {
         let (_, topology) = described(admin, options, group).await.map_err(Stop::unchecked)?;
-        let read: BTreeSet<&str> =
-            topology.subtopologies.iter().flat_map(Subtopology::read_topics).cold_collect();
+        let read: BTreeSet<&str> = topology.subtopologies.iter().flat_map(Subtopology::read_topics).collect();
         committed.retain(|partition, _| read.contains(&*partition.topic));
     }
     let offsets = reset::planned(admin, options, group, &partitions, &committed).await?;
@@ -85,10 +84,6 @@ async fn input_partitions(
 ) -> Outcome<BTreeSet<TopicPartition>> {
     let (_, topology) = described(admin, options, group).await.map_err(Stop::unchecked)?;
     let sources: BTreeSet<String> =
-        topology.subtopologies.into_iter().flat_map(|it| it.source_topics).cold_collect();
-    Ok(reset::committed(admin, group)
-        .await?
-        .into_keys()
-        .filter(|it| sources.contains(&*it.topic))
-        .cold_collect())
+        topology.subtopologies.into_iter().flat_map(|it| it.source_topics).collect();
+    Ok(reset::committed(admin, group).await?.into_keys().filter(|it| sources.contains(&*it.topic)).collect())
 }

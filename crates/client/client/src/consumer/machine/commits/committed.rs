@@ -1,11 +1,13 @@
 //! Reads committed offsets, for partitions without a position and for the application.
 
+use std::collections::BTreeMap;
+
 use protocol::messages::offset_fetch_request::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
 };
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, Offset, SortedMap, TopicName, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, Offset, TopicName, TopicPartition};
 
 use super::{Commits, OffsetAndMetadata, Offsets, Outcome, Question, Retry};
 use crate::consumer::GroupProtocol;
@@ -61,7 +63,7 @@ impl Commits {
         partitions: impl Iterator<Item = &'a TopicPartition>,
         member: Option<&GroupMember>,
     ) -> OffsetFetchRequest {
-        let mut topics: SortedMap<&TopicName, Vec<i32>> = SortedMap::new();
+        let mut topics: BTreeMap<&TopicName, Vec<i32>> = BTreeMap::new();
         for partition in partitions {
             topics.entry(&partition.topic).or_default().push(partition.partition.0);
         }

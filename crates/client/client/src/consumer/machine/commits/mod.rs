@@ -2,7 +2,7 @@
 
 mod committed;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use protocol::messages::offset_commit_request::{
@@ -10,7 +10,7 @@ use protocol::messages::offset_commit_request::{
 };
 use protocol::messages::offset_commit_response::OffsetCommitResponse;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, Offset, SortedMap, SortedSet, TopicName, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, Offset, TopicName, TopicPartition};
 
 use super::coordinator::Coordinator;
 use super::effect::CoordinatorCall;
@@ -59,8 +59,8 @@ pub(super) struct Commits {
     config: Arc<ConsumerConfig>,
     client: Arc<ClientConfig>,
     last_id: u64,
-    pending: SortedMap<u64, Commit>,
-    questions: SortedMap<u64, Question>,
+    pending: BTreeMap<u64, Commit>,
+    questions: BTreeMap<u64, Question>,
     /// When the next automatic commit is due, and the id of the last one.
     due: Instant,
     automatic: Option<u64>,
@@ -121,8 +121,8 @@ impl Commits {
             config,
             client,
             last_id: 0,
-            pending: SortedMap::new(),
-            questions: SortedMap::new(),
+            pending: BTreeMap::new(),
+            questions: BTreeMap::new(),
             automatic: None,
             is_to_be_repeated: false,
         }
@@ -295,7 +295,7 @@ impl Commits {
             return self.ends(id, Err(ClientError::CommitFailed { code }), output);
         }
         commit.retry.is_under_way = true;
-        let mut topics: SortedMap<TopicName, OffsetCommitRequestTopic> = SortedMap::new();
+        let mut topics: BTreeMap<TopicName, OffsetCommitRequestTopic> = BTreeMap::new();
         for (partition, offset) in &commit.offsets {
             let topic = topics.entry(partition.topic.clone()).or_default();
             topic.name = partition.topic.to_string();
@@ -335,7 +335,7 @@ impl Commits {
         match answer {
             Err(failed) => error = Some(failed),
             Ok(answer) => {
-                let mut refused = SortedSet::new();
+                let mut refused = BTreeSet::new();
                 for topic in answer.topics {
                     for each in topic.partitions {
                         let code = error_code(each.error_code);
@@ -379,7 +379,7 @@ impl Commits {
 
     /// Removes the partitions that this commit has set from earlier commits, so that their retries do not set
     /// them back. `refused` partitions were not set.
-    fn has_set(&mut self, id: u64, refused: &SortedSet<TopicPartition>) {
+    fn has_set(&mut self, id: u64, refused: &BTreeSet<TopicPartition>) {
         let Some(commit) = self.pending.remove(&id) else { return };
         let is_set = |partition: &TopicPartition| {
             commit.offsets.contains_key(partition) && !refused.contains(partition)

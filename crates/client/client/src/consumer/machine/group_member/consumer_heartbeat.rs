@@ -2,12 +2,13 @@
 //! member joins, remains in the group, sends its subscription and assigned partitions, and leaves. The member
 //! creates its own member id.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use protocol::messages::consumer_group_heartbeat_request::{ConsumerGroupHeartbeatRequest, TopicPartitions};
 use protocol::messages::consumer_group_heartbeat_response::{Assignment, ConsumerGroupHeartbeatResponse};
 use tokio::time::Instant;
-use types::{ErrorCode, SortedMap, SortedSet, TopicName, Uuid};
+use types::{ErrorCode, TopicName, Uuid};
 
 use super::{GroupMember, Stage};
 use crate::consumer::machine::coordinator::Coordinator;
@@ -25,12 +26,12 @@ const LEAVE_STATIC_EPOCH: i32 = -2;
 const HEARTBEAT_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 /// Partition indexes by topic id.
-pub(in crate::consumer::machine) type PartitionsById = SortedMap<Uuid, SortedSet<i32>>;
+pub(in crate::consumer::machine) type PartitionsById = BTreeMap<Uuid, BTreeSet<i32>>;
 
 /// The fields that a heartbeat contains only if they have changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::consumer::machine) struct HeartbeatFields {
-    pub(in crate::consumer::machine) topics: SortedSet<TopicName>,
+    pub(in crate::consumer::machine) topics: BTreeSet<TopicName>,
     pub(in crate::consumer::machine) pattern: Option<String>,
     /// The assigned partitions.
     pub(in crate::consumer::machine) owned: PartitionsById,

@@ -1,13 +1,15 @@
 //! What the members of a classic group tell each other: their subscriptions, and the assignment that the group
 //! leader computes.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupResponseMember};
 use protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use protocol::messages::sync_group_response::SyncGroupResponse;
 use tokio::time::Instant;
-use types::{SortedMap, SortedSet, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use super::{ClassicMembership, GroupTopics};
 use crate::consumer::assignor::{Assignor, MemberSubscription, Members, Offered, StickyMemory};
@@ -19,7 +21,7 @@ use crate::error::ClientError;
 impl ClassicMembership<'_> {
     /// Joins with the subscription, encoded for each assignor.
     pub(super) fn join(&mut self) {
-        let topics: SortedSet<TopicName> = self.subscription.topics().cloned().collect();
+        let topics: BTreeSet<TopicName> = self.subscription.topics().cloned().collect();
         let generation = self.member.generation();
         let member = MemberSubscription {
             instance_id: None,
@@ -86,7 +88,7 @@ impl ClassicMembership<'_> {
         };
         let members = std::mem::take(&mut self.rebalance.members);
         let assignment =
-            if joined.skips_assignment { SortedMap::new() } else { assignor.assign(&members, &offered) };
+            if joined.skips_assignment { BTreeMap::new() } else { assignor.assign(&members, &offered) };
         self.rebalance.led = Some(GroupTopics { topics: topics_of(&members), offered });
         let assignments = assignment.into_iter().map(|(member_id, partitions)| SyncGroupRequestAssignment {
             member_id,
@@ -108,7 +110,7 @@ impl ClassicMembership<'_> {
             Ok(None) => return,
             Err(error) => return self.join_failed(error, now),
         };
-        let kept: SortedSet<&TopicPartition> = assigned.iter().collect();
+        let kept: BTreeSet<&TopicPartition> = assigned.iter().collect();
         let mut gone = self.positions.assignment();
         gone.retain(|partition| !kept.contains(partition));
         if !gone.is_empty() {
@@ -147,7 +149,7 @@ fn subscriptions(members: Vec<JoinGroupResponseMember>) -> Result<Members, Clien
     decoded.collect()
 }
 
-fn topics_of(members: &Members) -> SortedSet<TopicName> {
+fn topics_of(members: &Members) -> BTreeSet<TopicName> {
     members.values().flat_map(|member| member.topics.iter().cloned()).collect()
 }
 

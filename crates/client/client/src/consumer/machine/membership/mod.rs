@@ -3,8 +3,10 @@
 
 mod joining;
 
+use std::collections::BTreeSet;
+
 use tokio::time::Instant;
-use types::{SortedSet, TopicName, TopicPartition};
+use types::{TopicName, TopicPartition};
 
 use super::application::{Application, CallbackKind};
 use super::commits::{AwaitedCommit, Commits};
@@ -22,7 +24,7 @@ use crate::metadata::ClusterMetadata;
 /// rebalance.
 #[derive(Clone, Debug, Default)]
 struct GroupTopics {
-    topics: SortedSet<TopicName>,
+    topics: BTreeSet<TopicName>,
     offered: Offered,
 }
 
@@ -32,7 +34,7 @@ pub(super) struct Rebalance {
     /// The commit of the processed offsets, which must end before partitions are revoked.
     commit: Option<AwaitedCommit>,
     /// The topics in the last JoinGroup request.
-    joined_topics: SortedSet<TopicName>,
+    joined_topics: BTreeSet<TopicName>,
     /// The subscriptions of all members, while this member computes the assignment as the group leader.
     members: Members,
     /// The topics of all members, if this member is the group leader.
@@ -138,7 +140,7 @@ impl ClassicMembership<'_> {
         let (kind, gone) = if !self.member.has_generation() {
             (CallbackKind::Lost, owned)
         } else if self.config.is_cooperative() {
-            let topics: SortedSet<&TopicName> = self.subscription.topics().collect();
+            let topics: BTreeSet<&TopicName> = self.subscription.topics().collect();
             let unread = owned.into_iter().filter(|partition| !topics.contains(&partition.topic)).collect();
             (CallbackKind::Revoked, unread)
         } else {

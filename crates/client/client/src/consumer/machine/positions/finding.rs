@@ -2,13 +2,15 @@
 //! `auto.offset.reset` requires. After a change of leader, it validates that the new leader has the records
 //! that were read (KIP-320).
 
+use std::collections::BTreeMap;
+
 use protocol::messages::list_offsets_response::ListOffsetsResponse;
 use protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
 use protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, TopicName, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicName, TopicPartition};
 
 use super::{PartitionState, Position, Positions, Stage};
 use crate::consumer::OffsetReset;
@@ -101,7 +103,7 @@ impl Positions {
         output: &mut Output,
     ) {
         let policy = self.config.offset_reset;
-        let mut by_node: SortedMap<NodeId, Questions> = SortedMap::new();
+        let mut by_node: BTreeMap<NodeId, Questions> = BTreeMap::new();
         let mut without_offset = Vec::new();
         let mut without_leader = false;
         let mut wake_at: Option<Instant> = None;
@@ -181,7 +183,7 @@ impl Positions {
         }
         if !questions.epochs.is_empty() {
             let mut asked = Asked::new();
-            let mut topics: SortedMap<TopicName, OffsetForLeaderTopic> = SortedMap::new();
+            let mut topics: BTreeMap<TopicName, OffsetForLeaderTopic> = BTreeMap::new();
             for (partition, token, current, epoch) in questions.epochs {
                 let topic = topics.entry(partition.topic.clone()).or_default();
                 topic.topic = partition.topic.to_string();
@@ -209,7 +211,7 @@ impl Positions {
         has_records: impl Fn(&TopicPartition) -> bool,
         output: &mut Output,
     ) {
-        let found: SortedMap<TopicPartition, _> = match answer {
+        let found: BTreeMap<TopicPartition, _> = match answer {
             Err(error) => return self.all_failed(asked, &error, now, output),
             Ok(answer) => list_offsets::answers(answer).collect(),
         };
@@ -248,7 +250,7 @@ impl Positions {
         now: Instant,
         output: &mut Output,
     ) {
-        let mut found = SortedMap::new();
+        let mut found = BTreeMap::new();
         match answer {
             // Older brokers do not support this request. Then the position is not validated.
             Err(ClientError::UnsupportedApi { .. }) => {

@@ -2,10 +2,11 @@
 
 mod finding;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::{LeaderEpoch, NodeId, Offset, SortedMap, SortedSet, TopicPartition, Uuid};
+use types::{LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use super::commits::{OffsetAndMetadata, Offsets};
 use super::effect::Asked;
@@ -116,13 +117,13 @@ impl PartitionState {
 pub(super) struct Positions {
     config: Arc<ConsumerConfig>,
     client: Arc<ClientConfig>,
-    partitions: SortedMap<TopicPartition, PartitionState>,
+    partitions: BTreeMap<TopicPartition, PartitionState>,
     last_token: u64,
 }
 
 impl Positions {
     pub(super) const fn new(config: Arc<ConsumerConfig>, client: Arc<ClientConfig>) -> Self {
-        Self { config, client, partitions: SortedMap::new(), last_token: 0 }
+        Self { config, client, partitions: BTreeMap::new(), last_token: 0 }
     }
 
     /// All assigned partitions.
@@ -383,11 +384,11 @@ impl Positions {
 
 /// Gives `map` exactly the keys `wanted`, and returns those that it did not have.
 fn replace_keys<K: Clone + Ord, V>(
-    map: &mut SortedMap<K, V>,
+    map: &mut BTreeMap<K, V>,
     wanted: &[K],
     mut new_value: impl FnMut() -> V,
 ) -> Vec<K> {
-    let named: SortedSet<&K> = wanted.iter().collect();
+    let named: BTreeSet<&K> = wanted.iter().collect();
     map.retain(|key, _| named.contains(key));
     let mut added = Vec::new();
     for key in wanted {

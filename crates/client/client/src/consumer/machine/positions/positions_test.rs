@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use protocol::messages::offset_for_leader_epoch_response::{
     EpochEndOffset, OffsetForLeaderEpochResponse, OffsetForLeaderTopicResult,
 };
 use tokio::time::Instant;
-use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, SortedMap, TopicPartition, Uuid};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 
 use super::super::effect::{Asked, Effect, Event};
 use super::super::{ConsumerMachine, Now, PollResult, Position};
@@ -242,7 +243,7 @@ impl PartialEq for Counted {
 
 #[test]
 fn many_partitions_are_assigned_without_quadratic_work() {
-    let (many, mut assigned) = (Vec::from_iter((0..10_000).map(Counted)), SortedMap::new());
+    let (many, mut assigned) = (Vec::from_iter((0..10_000).map(Counted)), BTreeMap::new());
     for added in [many.len(), 0] {
         assert_eq!(super::replace_keys(&mut assigned, &many, || ()).len(), added);
         let of_each = COMPARISONS.take() / many.len();

@@ -2,7 +2,7 @@
 
 mod unions;
 
-use types::SortedMap;
+use std::collections::BTreeMap;
 
 use super::logical::Logical;
 use super::{AvroCodec, JsonStyle, deeper, scalars};
@@ -18,7 +18,7 @@ impl AvroCodec {
             JsonStyle::Plain => Spelling::Plain,
             JsonStyle::Avro => Spelling::Avro,
         };
-        Encoder { codec: self, spelling, data, steps: Steps::for_text(json), failed: SortedMap::new() }
+        Encoder { codec: self, spelling, data, steps: Steps::for_text(json), failed: BTreeMap::new() }
             .value(&value, self.root, 0)?;
         if self.is_only_bytes() {
             let mut after_length = &data[start..];
@@ -43,7 +43,7 @@ struct Encoder<'a> {
     data: &'a mut Vec<u8>,
     steps: Steps,
     /// For an object and a union, how many candidates are known to fail.
-    failed: SortedMap<(*const Json, TypeId), usize>,
+    failed: BTreeMap<(*const Json, TypeId), usize>,
 }
 
 impl Encoder<'_> {

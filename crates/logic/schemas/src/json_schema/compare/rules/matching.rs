@@ -2,9 +2,7 @@
 //!
 //! Branches with the same text or position are tried first, so an ordinary change to a long list does not compare all with all.
 
-use std::collections::VecDeque;
-
-use types::SortedMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::Check;
 use crate::json_schema::model::NodeId;
@@ -30,7 +28,7 @@ impl Check<'_, '_> {
         let mut partners =
             Partners { of_writer: vec![None; writers.len()], of_reader: vec![None; readers.len()] };
         let (written, read) = (self.writers, self.readers);
-        let by_text: SortedMap<u64, usize> =
+        let by_text: BTreeMap<u64, usize> =
             (0..readers.len()).filter_map(|at| Some((read[readers[at]].fingerprint?, at))).collect();
         let same_text =
             (0..writers.len()).filter_map(|at| Some((at, *by_text.get(&written[writers[at]].fingerprint?)?)));

@@ -1,8 +1,7 @@
 //! Reads the keywords that use no other schema.
 
 use std::cmp::Ordering::{self, Greater, Less};
-
-use types::SortedSet;
+use std::collections::BTreeSet;
 
 use super::{Compiler, count};
 use crate::SchemaError;
@@ -57,7 +56,7 @@ impl<'a> Compiler<'a> {
     fn values(&self, keyword: &Keyword<'_>, values: &[Json], words: &str) -> Result<Assertion, SchemaError> {
         let text = keyword.value.to_string();
         self.places.count_copy(keyword.at, text.len())?;
-        let mut identities = SortedSet::new();
+        let mut identities = BTreeSet::new();
         identities.extend(values.iter().map(identity));
         Ok(Assertion::Values(identities, format!("{words}{}", excerpt(&text))))
     }

@@ -3,9 +3,8 @@
 mod applicators;
 mod assertions;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use types::SortedMap;
 
 use super::keywords::{Keyword, Keywords};
 use super::places::{At, Places};
@@ -27,8 +26,8 @@ pub fn constraints(root: Json, references: &[Referenced<'_>]) -> Result<Constrai
         targets: Targets::new(places)?,
         ids: vec![None; places.count()],
         queue: Vec::new(),
-        unused_anchors: SortedMap::new(),
-        matchers: SortedMap::new(),
+        unused_anchors: BTreeMap::new(),
+        matchers: BTreeMap::new(),
         compiling_steps: Steps(COMPILING_STEPS_MAX),
         constraints: Constraints::default(),
     };
@@ -53,8 +52,8 @@ struct Compiler<'a> {
     /// For each id, its place.
     queue: Vec<At>,
     /// The dynamic anchors that no reference has used so far.
-    unused_anchors: SortedMap<&'a str, Vec<At>>,
-    matchers: SortedMap<&'a str, Arc<Matcher>>,
+    unused_anchors: BTreeMap<&'a str, Vec<At>>,
+    matchers: BTreeMap<&'a str, Arc<Matcher>>,
     compiling_steps: Steps,
     constraints: Constraints,
 }

@@ -1,5 +1,6 @@
 //! How long it takes when a broker comes, or a leader goes.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use protocol::messages::alter_partition_reassignments_request::AlterPartitionRea
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
-use types::{NodeId, SortedSet};
+use types::NodeId;
 
 use super::{BATCH_BYTES, NEWCOMER, load, make_topic, request};
 use crate::actors::reading::{content, fetch_request};
@@ -42,7 +43,7 @@ pub(super) async fn new_broker(cluster: &Rc<Cluster>) -> Vec<String> {
     story::recover(cluster, "the start of the new broker").await;
     let (started, moves) = (cluster.now() - began, balance::even_out(&ClusterLoad::of_image(&image())).moves);
     let own = moves.iter().filter(|it| &*it.partition.topic == "wide" && it.to.contains(&NodeId(NEWCOMER)));
-    let own: SortedSet<_> = own.map(|it| it.partition.partition.0).collect();
+    let own: BTreeSet<_> = own.map(|it| it.partition.partition.0).collect();
     let topics = moves.iter().map(growth::reassignment).collect();
     client
         .call(1, &AlterPartitionReassignmentsRequest { topics, ..Default::default() })

@@ -1,6 +1,7 @@
 //! Figures under load. Producers do not wait for answers, so a slow answer hides no other.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,7 +11,6 @@ use record::{AnyBatch, Batches};
 use remote_storage::{Fault, Operation};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
-use types::SortedMap;
 
 use super::{BATCH_BYTES, TIMEOUT, make_topic, request};
 use crate::actors::reading::{content, fetch_request};
@@ -33,7 +33,7 @@ const NOTHING_FAILS: &str = "nothing fails during this measurement";
 pub(super) async fn steady(cluster: &Rc<Cluster>) -> Vec<String> {
     let partitions = make_topic(cluster, "load", PARTITIONS, &DISKLESS).await;
     let mut producers = ZONES.map(|zone| Client::in_zone(cluster, "producer".to_owned(), Some(zone)));
-    let (ages, mut shares) = (Rc::<RefCell<Vec<_>>>::default(), SortedMap::<_, Vec<_>>::new());
+    let (ages, mut shares) = (Rc::<RefCell<Vec<_>>>::default(), BTreeMap::<_, Vec<_>>::new());
     for id in &partitions {
         let client = &mut producers[cluster.entropy.below(3) as usize];
         shares.entry(broker_for(client, *id).await).or_default().push(*id);
@@ -64,8 +64,10 @@ pub(super) async fn steady(cluster: &Rc<Cluster>) -> Vec<String> {
     let content = cluster.bucket.content();
     let gets =
         ZONES.map(|own| content.gets.iter().filter(|((node, _), _)| zone(*node) == own).collect::<Vec<_>>());
-    let objects: usize =
-        gets.iter().map(|all| types::SortedSet::from_iter(all.iter().map(|((_, key), _)| key)).len()).sum();
+    let objects: usize = gets
+        .iter()
+        .map(|all| std::collections::BTreeSet::from_iter(all.iter().map(|((_, key), _)| key)).len())
+        .sum();
     let all_gets: u64 = content.gets.values().sum();
     vec![
         format!("{BATCHES} batches of 16 KiB in {SECONDS} s to {PARTITIONS} partitions"),
@@ -119,7 +121,7 @@ pub(super) async fn send(client: &mut Client, id: PartitionId, bytes: usize) -> 
 /// Notes the age of each batch, in milliseconds.
 async fn consume(cluster: Rc<Cluster>, node: Place, ids: Vec<PartitionId>, ages: Rc<RefCell<Vec<i64>>>) {
     let mut client = Client::in_zone(&cluster, "consumer".to_owned(), Some(zone(node)));
-    let mut positions: SortedMap<_, _> = ids.iter().map(|id| (id.1, 0)).collect();
+    let mut positions: BTreeMap<_, _> = ids.iter().map(|id| (id.1, 0)).collect();
     loop {
         let mut request = fetch_request(ids[0].0, "", &Vec::from_iter(positions.clone()), 1 << 20);
         (request.max_wait_ms, request.min_bytes) = (500, 1);

@@ -7,17 +7,13 @@ use anyhow::{Context, ensure};
 use crate::command::root;
 use crate::program::Program;
 
-/// All limits on weight.
+/// The size limits of the two binaries.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Limits {
     /// The size of the program that is shipped.
     program_bytes: u64,
     /// The size of the worker of Connect.
     worker_bytes: u64,
-    /// Generated code by crate.
-    pub(super) crate_kilobytes: BTreeMap<String, u64>,
-    /// Copies in the program by generic function.
-    pub(super) copies: BTreeMap<String, u64>,
 }
 
 impl Limits {
@@ -49,8 +45,6 @@ impl Limits {
         Ok(Self {
             program_bytes: take("program")?.remove("bytes").context("no bytes in [program]")?,
             worker_bytes: take("worker")?.remove("bytes").context("no bytes in [worker]")?,
-            crate_kilobytes: take("crates")?,
-            copies: take("copies")?,
         })
     }
 }
@@ -61,13 +55,12 @@ mod tests {
 
     #[test]
     fn a_program_may_be_as_large_as_its_limit() {
-        let text = "# Why.\n[program]\nbytes = 1_000\n\n[worker]\nbytes = 9\n[crates]\nio = 7\n[copies]\n\"a::b\" = 2\n";
+        let text = "# Why.\n[program]\nbytes = 1_000\n\n[worker]\nbytes = 9\n";
         let limits = Limits::parse(text).expect("valid");
-        assert_eq!((limits.crate_kilobytes["io"], limits.copies["a::b"]), (7, 2));
         for (program, limit) in [(Program::Milena, 1000), (Program::Worker, 9)] {
             assert!(limits.check_program(program, limit).is_ok());
             assert!(limits.check_program(program, limit + 1).is_err());
         }
-        assert!(Limits::parse(&text.replace('7', "seven")).is_err());
+        assert!(Limits::parse(&text.replace('9', "nine")).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! `cargo xtask weight --times`: where the minutes of a first `cargo build --release` go.
+//! `cargo xtask build-times`: where the minutes of a first `cargo build --release` go.
 
 use std::time::Instant;
 
@@ -10,8 +10,12 @@ use crate::command::{cargo, target_directory};
 /// Shorter steps are only summed up.
 const SECONDS_LISTED_MIN: f64 = 3.0;
 
-pub(super) fn run() -> anyhow::Result<()> {
-    let directory = std::path::absolute(target_directory().join("weight"))?;
+/// Builds in an empty directory, and prints the report in Markdown.
+///
+/// # Errors
+/// When the build fails.
+pub fn run() -> anyhow::Result<()> {
+    let directory = std::path::absolute(target_directory().join("build-times"))?;
     if directory.exists() {
         std::fs::remove_dir_all(&directory).with_context(|| directory.display().to_string())?;
     }
