@@ -63,9 +63,9 @@ enum Golden {
     Topologies,
     /// What Java's regular expressions match: crates/model/java-pattern/testdata.
     Patterns,
-    /// Hashes of keys: crates/client/client/testdata.
+    /// Hashes of keys: crates/client/milena-client/testdata.
     Murmur2,
-    /// Assignments of partitions to consumers: crates/client/client/testdata.
+    /// Assignments of partitions to consumers: crates/client/milena-client/testdata.
     Assignors,
     /// Canonical texts and verdicts of Avro's Java library: crates/logic/schemas/testdata. Needs Java 22 or newer.
     Avro,
@@ -114,7 +114,9 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::Patterns => {
                     printed("patterns/Verdicts", "crates/model/java-pattern/testdata/verdicts.tsv")
                 }
-                Golden::Murmur2 => printed("client/Murmur2", "crates/client/client/testdata/murmur2.tsv"),
+                Golden::Murmur2 => {
+                    printed("client/Murmur2", "crates/client/milena-client/testdata/murmur2.tsv")
+                }
                 Golden::Assignors => assignors(),
                 Golden::Avro => avro(),
                 Golden::Connect => connect(),
@@ -224,8 +226,8 @@ fn telemetry() -> anyhow::Result<()> {
 }
 
 fn assignors() -> anyhow::Result<()> {
-    printed("client/Assignors", "crates/client/client/testdata/assignors.tsv")?;
-    printed_with("client/Assignors", &["racks"], "crates/client/client/testdata/assignors-racks.tsv")
+    printed("client/Assignors", "crates/client/milena-client/testdata/assignors.tsv")?;
+    printed_with("client/Assignors", &["racks"], "crates/client/milena-client/testdata/assignors-racks.tsv")
 }
 
 /// A program in `conformance/golden/config` that prints a table for the tests of the crate `config`.

@@ -15,14 +15,12 @@ use transcript::Transcript;
 /// The test programs that the machine can disturb, by the beginning of cargo's options for them. All others give the same result in each
 /// run, unless the code has a fault: their first failure counts.
 const WITH_SOCKETS: &[&str] = &[
-    "client --test",
     "cloud-storage --lib",
     "connect-worker --test",
     "connection --lib",
-    "embedded --",
     "gateway --lib",
     "milena --test",
-    "milena-client --",
+    "milena-client --test",
     "milena-embedded --",
     "milena-streams --",
     "net --lib",

@@ -1,19 +1,48 @@
-//! A node or a cluster of Milena inside a Rust program, for tests. docs/embedding.md shows all of it.
+//! A node of Milena inside a Rust program, for tests: `Milena::builder().ephemeral().start()`; or a cluster:
+//! `Milena::builder().nodes(3).start()`.
 //!
-//! ```
-//! use milena_embedded::Milena;
+//! | file | what |
+//! |---|---|
+//! | `builder` | the options of a node: its data, its settings and its clock |
+//! | `milena` | the handle of a node |
+//! | `host` | the thread or task of a node |
+//! | `cluster` | a cluster of several nodes, each of which can stop and start |
+//! | `cluster_builder` | the options of these nodes, and their ports |
+//! | `ephemeral_disk` | a disk in memory that outlives its node, and can simulate failures |
+//! | `script` | scripted failures of requests |
+//! | `virtual_time` | time that only advances on request |
 //!
-//! let node = Milena::builder().start()?;
-//! println!("bootstrap.servers={}", node.bootstrap());
-//! # Ok::<(), milena_embedded::StartError>(())
-//! ```
+//! docs/embedding.md shows how to use it.
 //!
-//! *Boundary:* nothing but names: the code is in the crate `embedded`, which programs can still depend on directly.
+//! *Invariant:* nothing here is global: a program can have any number of nodes, each with its own disk, clock and
+//! thread.
+//! *Boundary:* this crate has no rules of Kafka or of the node: tests only change the node's ports.
 
-/// The programs on the page, as tests of this crate.
+/// The examples on the page, as tests of this crate.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/embedding.md")]
 struct Embedding;
 
-#[doc(inline)]
-pub use embedded::*;
+mod builder;
+mod cluster;
+mod cluster_builder;
+mod ephemeral_disk;
+mod error;
+mod host;
+mod milena;
+mod script;
+mod virtual_time;
+
+pub use ::client;
+pub use config::ConfigError;
+pub use io::{Clock, Entropy};
+pub use types::ErrorCode;
+
+pub use builder::Builder;
+pub use cluster::{Cluster, ClusterError};
+pub use cluster_builder::ClusterBuilder;
+pub use ephemeral_disk::EphemeralDisk;
+pub use error::StartError;
+pub use milena::{Milena, RebalanceError};
+pub use node::NodeError;
+pub use script::{Api, Held, Script, Scripted};

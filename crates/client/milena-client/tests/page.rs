@@ -12,12 +12,12 @@ mod orders;
 
 use std::collections::BTreeMap;
 
+use embedded::Milena;
 use milena_client::admin::{Admin, OffsetSpec};
 use milena_client::consumer::IsolationLevel;
 use milena_client::producer::{Producer, ProducerRecord};
 use milena_client::share_consumer::ShareConsumer;
 use milena_client::{Offset, TopicPartition};
-use milena_embedded::Milena;
 
 const PAGES: &str =
     concat!(include_str!("../../../../docs/client.md"), include_str!("../../../../docs/share-groups.md"));

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, mpsc};
 
-use client::consumer::RecordView;
+use milena_client::consumer::RecordView;
 use schemas::avro::JsonStyle;
 use schemas::payload::{Payload, SchemaId};
 use schemas::{Codec, Note, SchemaType};

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 
-use client::consumer::PartitionRecords;
-use client::serialization::{Deserializer, Serializer};
+use milena_client::consumer::PartitionRecords;
+use milena_client::serialization::{Deserializer, Serializer};
 use schemas::avro::JsonStyle;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
