@@ -132,7 +132,7 @@ impl ChainedLog<'_> {
 /// calls saved comes first, then the one with the latest records, and then one without damage.
 pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i64) -> Option<i64> {
     let mut packed: Vec<&TailPiece> = pieces.iter().copied().filter(|it| it.chain_id > 0).collect();
-    packed.sort_by(|a, b| a.chain_id.cmp(&b.chain_id));
+    packed.sort_by_key(|it| it.chain_id);
     let saved = chain_of(&known.chain).filter(|it| it.end_offset > known.start_offset);
     // Earlier chains may have other records in the same epochs.
     let own_from = saved.as_ref().filter(|it| it.complete_ms >= 0).map_or(0, |it| it.replaces_from);

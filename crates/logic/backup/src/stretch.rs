@@ -33,7 +33,7 @@ impl<W: Clone, P: Clone> Stretch<W, P> {
     /// Joins stretches of one partition, which may come in any order and in several calls. [`Self::cut_at_forks`] has to follow.
     pub fn join(stretches: &mut Vec<Self>, goal: &Goal) {
         let order = |it: &Self| (it.piece.chain_id, it.piece.leader_epoch, it.piece.start_offset);
-        stretches.sort_by(|a, b| order(a).cmp(&order(b)));
+        stretches.sort_by_key(order);
         stretches.dedup_by(|next, last| {
             if !is_continued(&last.piece, &next.piece, goal) {
                 return false;

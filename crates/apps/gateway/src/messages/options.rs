@@ -64,7 +64,7 @@ impl Options {
                     })?,
             };
         let indexes = query.all("partition").flat_map(|list| list.split(','));
-        let partitions = indexes.map(|index| index.parse().map(PartitionIndex)).collect();
+        let partitions: Result<_, _> = indexes.map(|index| index.parse().map(PartitionIndex)).collect();
         Ok(Self {
             start,
             partitions: partitions.map_err(|_| expected("partition", "numbers"))?,

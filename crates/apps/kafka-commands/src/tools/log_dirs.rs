@@ -31,7 +31,8 @@ pub(crate) fn run(words: &[String]) -> Outcome {
     let admin = connect::admin(&options)?;
     let listed = |name| options.text(name).map(|text| text.split(',').filter(|word| !word.is_empty()));
     let topics: BTreeSet<&str> = listed("topic-list")?.collect();
-    let named: BTreeSet<NodeId> = listed("broker-list")?.map(|id| java::number(id).map(NodeId)).collect()?;
+    let named: BTreeSet<NodeId> =
+        listed("broker-list")?.map(|id| java::number(id).map(NodeId)).collect::<Result<_, _>>()?;
     connect::run(async {
         connect::reach(&admin, "listNodes").await?;
         let known: BTreeSet<NodeId> =

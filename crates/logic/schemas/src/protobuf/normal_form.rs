@@ -92,7 +92,7 @@ impl Scope<'_> {
     }
 
     fn fields(self, fields: &mut [Field]) {
-        fields.sort_by(|first, second| first.number.cmp(&second.number));
+        fields.sort_by_key(|field| field.number);
         for field in fields {
             self.qualify(&mut field.type_name);
             self.options(&mut field.options);

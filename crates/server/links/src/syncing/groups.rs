@@ -1,5 +1,6 @@
 //! Copies the offsets of groups, within the committed records of each mirror. `own_groups` says which are left alone.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -149,8 +150,8 @@ impl Round<'_> {
                     continue;
                 }
             };
-            if !lists.contains_key(&node) {
-                lists.insert(node, listed_groups(&coordinator).await);
+            if let Entry::Vacant(list) = lists.entry(node) {
+                list.insert(listed_groups(&coordinator).await);
             }
             let has_members = match &lists[&node] {
                 Ok(listed) => listed.iter().any(|it| it.group_id == group.name && it.group_state != "Empty"),

@@ -51,7 +51,7 @@ impl Round<'_> {
             })
         });
         let mut groups = Vec::from_iter(groups);
-        groups.sort_by(|a, b| b.is_conflict.cmp(&a.is_conflict));
+        groups.sort_by_key(|it| !it.is_conflict);
         groups.truncate(OWN_GROUPS_MAX);
         groups
     }
@@ -60,7 +60,7 @@ impl Round<'_> {
 /// Problems first.
 fn findings(found: &[LinkFinding]) -> Vec<StoredFinding> {
     let mut found = found.to_vec();
-    found.sort_by(|a, b| b.is_problem.cmp(&a.is_problem));
+    found.sort_by_key(|it| !it.is_problem);
     if let Some(next) = found.get(FINDINGS_MAX) {
         let text = format!("{} further findings were not stored", found.len() - FINDINGS_MAX);
         let rest = LinkFinding { is_problem: next.is_problem, ..problem("", text, "") };

@@ -154,7 +154,7 @@ pub(super) async fn planned(
                     "Cannot shift offset for partition {partition} since there is no current committed offset"
                 ))),
             });
-            within_logs(admin, shifted.collect()?).await
+            within_logs(admin, shifted.collect::<Result<_, _>>()?).await
         }
         "to-datetime" => {
             since(admin, partitions, time_ms(options.text(target)?).map_err(Stop::unchecked)?).await

@@ -62,7 +62,7 @@ impl TieredStorage {
             let mut backlogs: Vec<_> =
                 archived.iter().filter_map(|it| self.backlogs(it)).flatten().flatten().collect();
             let order = |it: &Backlog| (it.partition.id().topic_id, it.target.0 - it.from.0);
-            backlogs.sort_by(|a, b| order(a).cmp(&order(b)));
+            backlogs.sort_by_key(order);
             let topics = backlogs.chunk_by(|a, b| order(a).0 == order(b).0);
             let shares = topics.flat_map(|of_topic| of_topic.chunks(of_topic.len().div_ceil(lanes)));
             let packs: Vec<_> = shares.map(|share| self.write_pack(source, share)).collect();

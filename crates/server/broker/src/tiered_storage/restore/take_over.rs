@@ -132,7 +132,7 @@ impl Restore<'_> {
 
     /// Names the partitions whose ledger has segments that the former owner has deleted.
     async fn note_deleted(&self, topic: &TopicImage, found: &FoundTopic) -> Result<(), Failed> {
-        for (&partition, _) in topic.partitions.iter() {
+        for &partition in topic.partitions.keys() {
             let id = TopicIdPartition { topic_id: topic.id, partition };
             let stored = found.partitions.get(&partition.0).into_iter().flat_map(|it| &it.segments);
             let stored: BTreeSet<_> = stored.map(|it| it.id.id).collect();
