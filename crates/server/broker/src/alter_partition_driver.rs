@@ -12,9 +12,8 @@ use protocol::messages::alter_partition_request::{
     AlterPartitionRequest, BrokerState, PartitionData, TopicData,
 };
 use protocol::messages::alter_partition_response::{self, AlterPartitionResponse};
-use tokio::sync::Notify;
 use tokio::time::{MissedTickBehavior, interval, sleep};
-use types::{BrokerEpoch, ErrorCode, LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition};
+use types::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition};
 
 use crate::BrokerIdentity;
 use crate::partition::{IsrAnswer, IsrProposal, Partition};
@@ -28,32 +27,6 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
 /// A check that is late by less is not taken for one after a pause.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
-
-/// The partitions whose leaders propose changes of the in-sync replicas.
-#[derive(Debug, Default)]
-pub(crate) struct IsrProposals {
-    due: Mutex<BTreeSet<TopicIdPartition>>,
-    added: Notify,
-}
-
-impl IsrProposals {
-    /// Notes that a partition has a proposal that the controller does not know.
-    pub(crate) fn add(&self, id: TopicIdPartition) {
-        self.due.lock().insert(id);
-        self.added.notify_one();
-    }
-
-    /// Waits until there are any, and takes them.
-    async fn take(&self) -> BTreeSet<TopicIdPartition> {
-        loop {
-            let due = std::mem::take(&mut *self.due.lock());
-            if !due.is_empty() {
-                return due;
-            }
-            self.added.notified().await;
-        }
-    }
-}
 
 /// A proposal on its way to the controller.
 type Sent = BTreeMap<TopicIdPartition, (Arc<Partition>, IsrProposal)>;

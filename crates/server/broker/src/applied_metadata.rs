@@ -13,10 +13,9 @@ use metadata::MetadataImage;
 use protocol::messages::describe_quorum_request::{DescribeQuorumRequest, PartitionData, TopicData};
 use tokio::sync::watch;
 use tokio::time::timeout;
-use types::{NodeId, Offset, PartitionIndex, TopicName, TopicPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicName, TopicPartition, Uuid};
 
 use crate::fenced_lately::FencedLately;
-use crate::fetch_sessions::TopicKey;
 
 /// How long the answer to a change waits until this broker has applied it: longer than new logs take, and shorter than clients wait.
 const ARRIVAL_MAX: Duration = Duration::from_secs(5);
@@ -49,6 +48,15 @@ pub struct NodeEndpoint {
     pub port: i32,
     /// Rack of the node.
     pub rack: Option<String>,
+}
+
+/// How a request names a topic: by id from Fetch v13 on, by name before.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum TopicKey {
+    /// By id.
+    Id(Uuid),
+    /// By name.
+    Name(TopicName),
 }
 
 impl AppliedMetadata {

@@ -4,26 +4,21 @@
 //! changes every service.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use config::{Properties, TieringConfig};
+use config::TieringConfig;
 use controller_channel::ControllerChannel;
-use group_coordinator::GroupSettings;
 use io::{Blocking, Clock, Entropy};
 use metadata::MetadataImage;
 use remote_storage::RemoteSegments;
-use replication::ReplicaDurability;
 use storage::log_dirs::LogDirs;
 use tokio::sync::watch;
 use tokio::time::Instant;
-use transaction_coordinator::TransactionSettings;
-use types::{Offset, SampleWindows};
+use types::Offset;
 
-use crate::coordinators::CoordinatorSettings;
-use crate::coordinators::groups::{GroupCoordinator, GroupShards, OffsetsTopicSettings};
+use crate::coordinators::groups::{GroupCoordinator, GroupShards};
 use crate::coordinators::list::Coordinators;
-use crate::coordinators::share::{self, ShareCoordinator, ShareCoordinatorSettings};
-use crate::coordinators::transactions::{self, TransactionCoordinator, TransactionsTopicSettings};
+use crate::coordinators::share::{self, ShareCoordinator};
+use crate::coordinators::transactions::{self, TransactionCoordinator};
 use crate::directory_assignments_driver::DirectoryAssignments;
 use crate::directory_moves::DirectoryMoves;
 use crate::diskless::Diskless;
@@ -38,11 +33,11 @@ use crate::replica_fetcher::ReplicaFetcherManager;
 use crate::replication_quotas::ReplicationQuotas;
 use crate::share_groups::{ShareGroups, ShareParts};
 use crate::tiered_storage::{LedgerTopic, TieredStorage};
-use crate::transaction_verification::{JoinRetries, TransactionVerifier};
+use crate::transaction_verification::TransactionVerifier;
 use crate::txn_markers::TransactionMarkers;
 use crate::{
-    AppliedMetadata, AutomaticTopicSettings, ClientQuotas, ClientTelemetry, DynamicConfig, Peers,
-    ProducerIds, Purgatory, TopicCreation, schemas_driver,
+    AppliedMetadata, BrokerSettings, ClientQuotas, ClientTelemetry, DynamicConfig, Peers, ProducerIds,
+    Purgatory, TopicCreation, schemas_driver,
 };
 
 /// The services of a broker.
@@ -56,6 +51,7 @@ pub struct Broker {
     partitions: Arc<Partitions>,
     produce: Arc<ProduceService>,
     fetch: Arc<FetchService>,
+    coordinators: Arc<Coordinators>,
     groups: Arc<GroupCoordinator>,
     share_coordinator: Arc<ShareCoordinator>,
     share_groups: Arc<ShareGroups>,
@@ -73,65 +69,6 @@ pub struct Broker {
     load_meter: Arc<LoadMeter>,
     tiered_storage: Option<Arc<TieredStorage>>,
     diskless: Option<Arc<Diskless>>,
-}
-
-/// The broker's settings that its services need.
-#[derive(Clone, Debug)]
-pub struct BrokerSettings {
-    /// `broker.heartbeat.interval.ms`.
-    pub heartbeat_interval: Duration,
-    /// `broker.session.timeout.ms`: without a heartbeat for so long, the controller fences a broker.
-    pub session_timeout: Duration,
-    /// `fetch.max.bytes`.
-    pub fetch_max_bytes: i32,
-    /// `max.incremental.fetch.session.cache.slots`.
-    pub fetch_session_slots: usize,
-    /// `max.request.partition.size.limit`: partitions in one response to DescribeTopicPartitions.
-    pub request_partitions_max: i32,
-    /// Topics that are created by their first use.
-    pub automatic_topics: AutomaticTopicSettings,
-    /// The node's file, which also contains the defaults of topics.
-    pub properties: Properties,
-    /// `milena.schema.validation.topic`.
-    pub schemas_topic: String,
-    /// `milena.diskless.zones`.
-    pub client_zones: Vec<(String, String)>,
-    /// Groups and committed offsets.
-    pub groups: GroupSettings,
-    /// `group.coordinator.rebalance.protocols` contains the consumer protocol.
-    pub serves_consumer_groups: bool,
-    /// `group.coordinator.rebalance.protocols` contains `streams`.
-    pub serves_streams_groups: bool,
-    /// The shards of `__consumer_offsets`.
-    pub group_coordinator: CoordinatorSettings,
-    /// How `__consumer_offsets` is created.
-    pub offsets_topic: OffsetsTopicSettings,
-    /// The shards of `__share_group_state`, and how it is created.
-    pub share_coordinator: ShareCoordinatorSettings,
-    /// `group.share.max.share.sessions`.
-    pub share_sessions_max: usize,
-    /// Transactions.
-    pub transactions: TransactionSettings,
-    /// The shards of `__transaction_state`.
-    pub transaction_coordinator: CoordinatorSettings,
-    /// How `__transaction_state` is created.
-    pub transactions_topic: TransactionsTopicSettings,
-    /// How long a partition that joins a transaction waits for the previous transaction.
-    pub join_retries: JoinRetries,
-    /// `replica.lag.time.max.ms`.
-    pub replica_lag_max: Duration,
-    /// `milena.replica.durability`.
-    pub replica_durability: ReplicaDurability,
-    /// How the use of client quotas is measured: `quota.window.…`.
-    pub client_quota_windows: SampleWindows,
-    /// `telemetry.max.bytes`: the largest report of a client's metrics.
-    pub telemetry_bytes_max: usize,
-    /// How the replication of throttled replicas is measured: `replication.quota.window.…`.
-    pub replication_quota_windows: SampleWindows,
-    /// The same for copies between data directories: `alter.log.dirs.replication.quota.window.…`.
-    pub directory_quota_windows: SampleWindows,
-    /// `replica.selector.class` is set.
-    pub has_rack_aware_selector: bool,
 }
 
 /// What a broker is assembled from.
@@ -178,7 +115,7 @@ impl Broker {
         let listeners = Arc::new(PartitionListeners::new(
             produces,
             fetches,
-            coordinators,
+            coordinators.clone(),
             settings.has_rack_aware_selector,
             blocking,
         ));
@@ -271,6 +208,7 @@ impl Broker {
             partitions,
             produce,
             fetch,
+            coordinators,
             groups,
             share_coordinator,
             share_groups: Arc::new(share_groups),
@@ -341,7 +279,7 @@ impl Broker {
 
     /// All coordinators, for what they have in common.
     pub fn coordinators(&self) -> &Arc<Coordinators> {
-        self.partitions.listeners().coordinators()
+        &self.coordinators
     }
 
     /// The coordinator of groups.

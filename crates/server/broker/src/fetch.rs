@@ -8,17 +8,16 @@ use tokio::time::{Instant, timeout_at};
 use types::{NodeId, TopicIdPartition};
 use waits::WaitingClient;
 
-use crate::fetch_sessions::{FetchSessions, PartitionRequest, Watching};
+use crate::BrokerSettings;
+use crate::delayed::{Changes, DelayedFetch, DelayedFetches, FetchBounds, FetchEntry};
+use crate::fetch_sessions::{FetchSessions, Watching};
 use crate::partition::{
-    FetchingReplica, Isolation, Partition, PartitionRead, PartitionReadError, ReadFrom, ReadRequest, Source,
-    TierError,
+    FetchingReplica, Partition, PartitionRead, PartitionReadError, ReadRequest, Source, TierError,
 };
 use crate::partitions::PartitionListeners;
 use crate::ports::Ports;
-use crate::purgatory::Watch;
 use crate::replication_quotas::ReplicationQuotas;
 use crate::tiered_storage::TieredStorage;
-use crate::{BrokerSettings, Purgatory};
 
 pub use crate::partition::FetchResult;
 
@@ -39,49 +38,6 @@ pub struct FetchService {
     has_selector: bool,
     sweep_interval: Duration,
     ports: Ports,
-}
-
-/// One partition of a fetch.
-#[derive(Clone, Debug)]
-pub struct FetchEntry {
-    /// The partition.
-    pub partition: Arc<Partition>,
-    /// What the client requests.
-    pub request: PartitionRequest,
-    /// The follower that the consumer is sent to instead.
-    pub nearest: Option<NodeId>,
-}
-
-/// Bounds of a whole fetch.
-#[derive(Clone, Copy, Debug)]
-pub struct FetchBounds {
-    /// Bytes of all partitions together; the first batch may exceed it (KIP-74).
-    pub max_bytes: usize,
-    /// Bytes that are worth answering before `max_wait` has passed.
-    pub min_bytes: usize,
-    /// How long to wait for `min_bytes`.
-    pub max_wait: Duration,
-    /// Up to where the client sees.
-    pub isolation: Isolation,
-    /// Which replicas may answer.
-    pub from: ReadFrom,
-    /// The replica that fetches; `None` for a consumer.
-    pub replica: Option<FetchingReplica>,
-}
-
-/// Fetch requests that wait for records.
-pub type DelayedFetches = Purgatory<TopicIdPartition, DelayedFetch>;
-
-/// The partitions of a follower's session that have changed.
-pub type Changes = Watch<TopicIdPartition, DelayedFetch>;
-
-/// What is noted of a Fetch request that waits.
-#[derive(Clone, Debug)]
-pub struct DelayedFetch {
-    pub(crate) client: WaitingClient,
-    pub(crate) entries: Arc<Vec<FetchEntry>>,
-    pub(crate) bounds: FetchBounds,
-    pub(crate) since: Instant,
 }
 
 impl FetchService {

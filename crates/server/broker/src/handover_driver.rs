@@ -17,8 +17,8 @@ use tokio::time::{MissedTickBehavior, interval};
 use types::{ErrorCode, NodeId, Offset, TopicIdPartition, TopicPartition};
 
 use crate::partition::Partition;
+use crate::partition::handovers::Outcome;
 use crate::partitions::Partitions;
-use crate::partitions::handovers::Outcome;
 
 /// How long one request may look for a controller.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);

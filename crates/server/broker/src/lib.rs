@@ -40,6 +40,7 @@ mod client_quotas;
 mod client_telemetry;
 pub mod controller_registration_driver;
 pub mod coordinators;
+pub mod delayed;
 pub mod directory_assignments_driver;
 pub mod directory_moves;
 pub mod directory_watch_driver;
@@ -49,6 +50,7 @@ mod fenced_lately;
 pub mod fetch;
 pub mod fetch_sessions;
 pub mod handover_driver;
+mod internal_topics;
 mod journal_queue;
 mod leaders;
 pub mod lifecycle;
@@ -66,15 +68,18 @@ mod peers;
 mod ports;
 pub mod produce;
 mod producer_ids;
+pub mod progress_marks;
 pub mod purgatory;
 #[cfg(test)]
 mod purgatory_test;
 pub mod record_times;
+pub mod registration_renewal;
 mod replayed;
 pub mod replica_fetcher;
 mod replication_quotas;
 mod schema_validation;
 mod schemas_driver;
+mod settings;
 pub mod share_groups;
 pub mod tiered_storage;
 mod topic_creation;
@@ -82,12 +87,13 @@ pub mod transaction_verification;
 pub mod txn_markers;
 
 pub use ::replication::ReplicaDurability;
-pub use applied_metadata::{AppliedMetadata, NodeEndpoint};
+pub use applied_metadata::{AppliedMetadata, NodeEndpoint, TopicKey};
 pub use audit_topic::AuditTopic;
-pub use broker::{Broker, BrokerParts, BrokerSettings};
+pub use broker::{Broker, BrokerParts};
 pub use client_quotas::{ClientQuotas, FetchDecision};
 pub use client_telemetry::{ClientTelemetry, ReportError};
 pub use dynamic_config::DynamicConfig;
+pub use internal_topics::{OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 pub use metrics_page::{GroupPositions, PageContent};
 pub use partitions::{
     DescribedLogDir, DescribedReplica, LogWhy, LookupError, NodeWhy, PartitionWhy, PartitionWhyError,
@@ -97,4 +103,8 @@ pub use peers::Peers;
 pub use ports::BrokerIdentity;
 pub use producer_ids::{ProducerIds, ProducerIdsError};
 pub use purgatory::{Purgatory, TimedOut, Wait};
-pub use topic_creation::{AutomaticTopicSettings, CoordinatorTopic, CreationRefused, TopicCreation};
+pub use settings::{
+    AutomaticTopicSettings, BrokerSettings, CoordinatorSettings, JoinRetries, OffsetsTopicSettings,
+    ShareCoordinatorSettings, TransactionsTopicSettings,
+};
+pub use topic_creation::{CoordinatorTopic, CreationRefused, TopicCreation};

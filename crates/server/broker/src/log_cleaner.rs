@@ -16,13 +16,10 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use types::TopicPartition;
 
+use crate::DynamicConfig;
+use crate::log_retention::{self, BACKOFF_MIN, backoff};
 use crate::partitions::Partitions;
-use crate::{DynamicConfig, log_retention};
 
-/// How long to wait where the settings are not known yet.
-const UNKNOWN_BACKOFF: Duration = Duration::from_secs(1);
-/// A backoff of 0 must be no busy loop.
-const BACKOFF_MIN: Duration = Duration::from_millis(1);
 /// Bytes that a step reads at least, and the map has at least, whatever is set.
 const BYTES_MIN: usize = 4 * 1024;
 
@@ -52,14 +49,6 @@ async fn clean_all(
             () = tokio::time::sleep(backoff) => {}
         }
     }
-}
-
-/// How long to wait for new work.
-pub(crate) fn backoff(config: &DynamicConfig) -> Duration {
-    let config = config.node().borrow().clone();
-    config.map_or(UNKNOWN_BACKOFF, |config| {
-        Duration::from_millis(u64::try_from(config.log_cleaner.backoff_ms).unwrap_or(0)).max(BACKOFF_MIN)
-    })
 }
 
 /// Cleans the dirtiest logs. Returns how many were cleaned.

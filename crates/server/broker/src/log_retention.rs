@@ -2,13 +2,19 @@
 //! Kafka: every `log.cleaner.backoff.ms`; all logs every `log.retention.check.interval.ms` (`log_maintenance`).
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use config::TopicConfig;
 use storage::LogError;
 use tokio::sync::watch;
 
+use crate::DynamicConfig;
 use crate::partitions::Partitions;
-use crate::{DynamicConfig, log_cleaner};
+
+/// How long to wait where the settings are not known yet.
+const UNKNOWN_BACKOFF: Duration = Duration::from_secs(1);
+/// A backoff of 0 must be no busy loop.
+pub(crate) const BACKOFF_MIN: Duration = Duration::from_millis(1);
 
 /// Deletes old segments of compacted logs until `stop` is true.
 pub(crate) async fn run_compacted(
@@ -25,7 +31,7 @@ pub(crate) async fn run_compacted(
             }
         };
         partitions.blocking().run(round).await;
-        let backoff = log_cleaner::backoff(&config);
+        let backoff = backoff(&config);
         tokio::select! {
             biased;
             _ = stop.wait_for(|stop| *stop) => return,
@@ -51,4 +57,12 @@ pub(crate) fn apply(
         }
     }
     deleted.map(drop)
+}
+
+/// How long to wait for new work.
+pub(crate) fn backoff(config: &DynamicConfig) -> Duration {
+    let config = config.node().borrow().clone();
+    config.map_or(UNKNOWN_BACKOFF, |config| {
+        Duration::from_millis(u64::try_from(config.log_cleaner.backoff_ms).unwrap_or(0)).max(BACKOFF_MIN)
+    })
 }

@@ -5,13 +5,12 @@
 //! commit. A disk that hangs holds up its own directory alone. Without records there is nothing to do.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use io::TaskSet;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
-use types::Mutex;
 
 use crate::journal_queue::JournalQueue;
 use crate::partition::Partition;
@@ -33,31 +32,6 @@ enum Lane {
     Logs(Option<usize>),
     /// The flushes that free half of the journal.
     Release(usize),
-}
-
-/// Partitions whose logs are to be synced.
-#[derive(Debug, Default)]
-pub(crate) struct LogSyncs {
-    due: Mutex<Vec<Weak<Partition>>>,
-    added: Notify,
-}
-
-impl LogSyncs {
-    /// Called only by the partition itself, once for each sync.
-    pub(crate) fn add(&self, partition: Weak<Partition>) {
-        self.due.lock().push(partition);
-        self.added.notify_one();
-    }
-
-    async fn take(&self) -> Vec<Arc<Partition>> {
-        loop {
-            let due = std::mem::take(&mut *self.due.lock());
-            if !due.is_empty() {
-                return due.iter().filter_map(Weak::upgrade).collect();
-            }
-            self.added.notified().await;
-        }
-    }
 }
 
 /// Syncs logs as they come, until `stop` is true. Running syncs are completed.

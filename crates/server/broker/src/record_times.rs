@@ -1,13 +1,45 @@
-//! How a broker asks others when records were written: a tagged field in the requests and responses of ListOffsets (KIP-482).
+//! When records were written, and how a broker asks others for that: a tagged field in the requests and responses of ListOffsets (KIP-482).
 //!
 //! Apache Kafka skips fields that it does not know, and answers the rest. Its own fields have numbers from 0 on
 //! (`docs/decisions/0013-a-private-api-for-why.md`).
 
+use std::sync::Arc;
+
 use protocol::TaggedFields;
+use record::HEADER_SIZE;
+use storage::{IoMode, ReadRequest, ReadUpTo};
 use types::Offset;
+
+use crate::partition::Partition;
+use crate::tiered_storage::TieredStorage;
 
 /// The number of the field.
 const TAG: u32 = 22_000;
+
+impl Partition {
+    /// When the first visible record at this offset or later was written, according to its batch: milliseconds since 1970.
+    /// `None` if there is none, or the log does not say. May wait for a disk, but not for remote storage: the time of a record in `tier`
+    /// may be an estimate.
+    pub fn written_ms(self: &Arc<Self>, offset: Offset, tier: Option<&TieredStorage>) -> Option<i64> {
+        let offsets = self.log().offsets();
+        let from = offset.max(offsets.log_start);
+        let written_ms = if from < offsets.local_start {
+            tier?.written_ms(self, from)?
+        } else if from >= offsets.high_watermark {
+            return None;
+        } else {
+            // A pointer has the time of its batch.
+            let request = ReadRequest {
+                from,
+                bytes_max: HEADER_SIZE,
+                up_to: ReadUpTo::LogEnd,
+                whole_first_batch: true,
+            };
+            Self::batch_time_ms(self.log().read_with(request, IoMode::Blocking).ok()?.region?)?
+        };
+        (written_ms >= 0).then_some(written_ms)
+    }
+}
 
 /// Asks for the times of the records at these offsets.
 pub fn question(offsets: impl IntoIterator<Item = Offset>) -> TaggedFields {

@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use broker::coordinators::groups::OffsetsTopicSettings;
-use broker::coordinators::share::ShareCoordinatorSettings;
-use broker::coordinators::transactions::TransactionsTopicSettings;
-use broker::coordinators::{Compression, CoordinatorSettings};
+use broker::coordinators::Compression;
 use broker::log_maintenance::MaintenanceSettings;
-use broker::transaction_verification::JoinRetries;
-use broker::{AutomaticTopicSettings, BrokerSettings, Peers};
+use broker::{
+    AutomaticTopicSettings, BrokerSettings, CoordinatorSettings, JoinRetries, OffsetsTopicSettings, Peers,
+    ShareCoordinatorSettings, TransactionsTopicSettings,
+};
 use config::{
     ConsumerGroupsConfig, GroupCoordinatorConfig, NodeConfig, ReplicaDurability, ShareConfig,
     TransactionConfig,

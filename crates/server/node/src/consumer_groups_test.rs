@@ -1,7 +1,7 @@
 //! Groups of the consumer protocol (KIP-848) on a whole node: settings, patterns, and their explanations by `milena
 //! why`.
 
-use broker::coordinators::groups::OFFSETS_TOPIC;
+use broker::OFFSETS_TOPIC;
 use controller_node::{ConfigChange, ConfigOperation, ResourceChanges};
 use io::Clock;
 use io::disk::SimulatedDisk;

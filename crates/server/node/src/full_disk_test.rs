@@ -4,9 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::coordinators::groups::{GroupWhyError, OFFSETS_TOPIC};
-use broker::coordinators::transactions::{TRANSACTIONS_TOPIC, TransactionWhyError};
+use broker::coordinators::groups::GroupWhyError;
+use broker::coordinators::transactions::TransactionWhyError;
 use broker::partition::Partition;
+use broker::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use bytes::Bytes;
 use controller_node::{DeleteAccess, NewTopic, TopicToDelete};
 use io::Disk;

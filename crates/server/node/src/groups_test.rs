@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::coordinators::groups::OFFSETS_TOPIC;
+use broker::OFFSETS_TOPIC;
 use broker::coordinators::{ShardCall, Unavailable};
 use bytes::Bytes;
 use controller_node::{ConfigChange, ConfigOperation, DeleteAccess, ResourceChanges, TopicToDelete};

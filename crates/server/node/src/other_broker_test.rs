@@ -5,12 +5,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::coordinators::groups::OFFSETS_TOPIC;
-use broker::coordinators::transactions::TRANSACTIONS_TOPIC;
 use broker::coordinators::{ShardCall, ShardReply, Unavailable};
 use broker::partition::Partition;
 use broker::produce::ProduceEntry;
 use broker::transaction_verification::{Joining, ToVerify, VerificationError};
+use broker::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use bytes::Bytes;
 use controller_node::{Heartbeat, NewBroker, NewTopic};
 use group_coordinator::GroupReply;

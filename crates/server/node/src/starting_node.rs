@@ -4,7 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::lifecycle::{self, LifecycleError, Registration};
-use broker::{Broker, BrokerIdentity, BrokerParts, BrokerSettings, controller_registration_driver};
+use broker::{
+    Broker, BrokerIdentity, BrokerParts, BrokerSettings, controller_registration_driver, progress_marks,
+    registration_renewal,
+};
 use config::{NodeConfig, ReplicaDurability};
 use controller_channel::{ChannelError, ControllerChannel};
 use controller_node::ControllerHandle;
@@ -155,9 +158,9 @@ impl StartingNode {
             secured: security.applied(),
         }));
         if is_synced {
-            tasks.spawn(lifecycle::report_progress(broker.clone(), new.clone()));
+            tasks.spawn(progress_marks::report_progress(broker.clone(), new.clone()));
         }
-        tasks.spawn(lifecycle::renew(broker.clone(), new));
+        tasks.spawn(registration_renewal::renew(broker.clone(), new));
         // The first clients must not be judged by older rules.
         security.apply(&metadata.images().borrow());
         let handlers = Handlers {
@@ -194,7 +197,7 @@ fn previous_epoch(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Brok
     let known = log_dirs.clean_shutdown_epoch().or_else(|| log_dirs.synced_epoch());
     let Some(epoch) = known.filter(has_all) else { return BrokerEpoch(-1) };
     let is_from_backup =
-        || image.cluster.broker(id).is_some_and(|it| lifecycle::is_from_backup(it, log_dirs));
+        || image.cluster.broker(id).is_some_and(|it| progress_marks::is_from_backup(it, log_dirs));
     if log_dirs.clean_shutdown_epoch().is_none() && is_from_backup() {
         tracing::warn!(
             "a data directory is an earlier copy: the controller will prefer the other replicas of this broker's partitions"

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::coordinators::groups::OFFSETS_TOPIC;
-use broker::coordinators::transactions::{TRANSACTIONS_TOPIC, TransactionWhyError};
+use broker::coordinators::transactions::TransactionWhyError;
 use broker::coordinators::{ShardReply, Unavailable};
 use broker::partition::{Partition, PartitionAppendError, ProducerStateError};
 use broker::produce::{ProduceEntry, ProduceOutcome};
 use broker::transaction_verification::{Joining, ToVerify, VerificationError};
+use broker::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use bytes::Bytes;
 use controller_node::{ConfigChange, ConfigOperation, DeleteAccess, ResourceChanges, TopicToDelete};
 use group_coordinator::offsets::{CommitOffset, CommitOffsetsInTransaction, FetchOffsets};

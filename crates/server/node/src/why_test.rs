@@ -4,10 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::coordinators::groups::OFFSETS_TOPIC;
-use broker::metadata_applier;
 use broker::partition::{Partition, PartitionAppendError};
 use broker::produce::ProduceEntry;
+use broker::{OFFSETS_TOPIC, metadata_applier};
 use bytes::{Bytes, BytesMut};
 use group_coordinator::classic::{JoinGroup, Joined, Protocol, SyncGroup};
 use group_coordinator::offsets::{CommitOffset, CommitOffsets};

@@ -33,7 +33,7 @@ impl<S: Shard> ShardCall<S> {
 
 impl<S: Shard<Request: Send, Reply: Send> + Send + 'static> ShardCall<S> {
     /// The answer to the request `R`, with which the shard was called.
-    pub(super) fn typed<R: Ask<S>>(self) -> Asked<R::Answer> {
+    pub(crate) fn typed<R: Ask<S>>(self) -> Asked<R::Answer> {
         match self {
             Self::Replied(reply) => Asked::Now(reply.map(R::answer)),
             Self::Pending(reply) => Asked::Later(Box::pin(async move { reply.await.map(R::answer) })),

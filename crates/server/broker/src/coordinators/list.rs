@@ -13,6 +13,7 @@ use waits::UnreadLog;
 
 use super::Coordinator;
 use crate::partition::Partition;
+use crate::partitions::CoordinatorListener;
 
 /// The coordinators of a broker.
 #[derive(Debug)]
@@ -28,7 +29,7 @@ pub(super) trait ShardedTopic: std::fmt::Debug + Send + Sync {
     /// See [`Coordinators::partition_of`].
     fn partition_of(&self, image: &MetadataImage, key: &str) -> PartitionIndex;
 
-    /// See [`Coordinators::unread_log`].
+    /// See [`CoordinatorListener::unread_log`].
     fn unread_log(&self, partition: PartitionIndex) -> Option<UnreadLog>;
 
     /// See [`Coordinators::follow`].
@@ -37,7 +38,7 @@ pub(super) trait ShardedTopic: std::fmt::Debug + Send + Sync {
     /// See [`Coordinators::forget`].
     fn forget(self: Arc<Self>, partition: &Partition);
 
-    /// See [`Coordinators::high_watermark_moved`].
+    /// See [`CoordinatorListener::high_watermark_moved`].
     fn high_watermark_moved(self: Arc<Self>, partition: &Partition);
 
     /// See [`Coordinators::unload_all`].
@@ -64,11 +65,6 @@ impl Coordinators {
         Some(self.named(topic)?.partition_of(image, key))
     }
 
-    /// The partition's log, if it is a coordinator's and the coordinator cannot read it.
-    pub(crate) fn unread_log(&self, partition: &Partition) -> Option<UnreadLog> {
-        self.of(partition)?.unread_log(partition.id().partition)
-    }
-
     /// Follows a change of a partition's leadership. The one task that applies metadata calls this, after the partition
     /// itself has followed.
     pub(crate) fn follow(&self, partition: &Arc<Partition>) {
@@ -81,13 +77,6 @@ impl Coordinators {
     pub(crate) fn forget(&self, partition: &Partition) {
         if let Some(coordinator) = self.of(partition) {
             coordinator.forget(partition);
-        }
-    }
-
-    /// The high watermark of a partition moved: replies may wait for that.
-    pub(crate) fn high_watermark_moved(&self, partition: &Partition) {
-        if let Some(coordinator) = self.of(partition) {
-            coordinator.high_watermark_moved(partition);
         }
     }
 
@@ -108,5 +97,17 @@ impl Coordinators {
 
     fn named(&self, topic: &str) -> Option<&Arc<dyn ShardedTopic>> {
         self.all.iter().find(|coordinator| coordinator.name() == topic)
+    }
+}
+
+impl CoordinatorListener for Coordinators {
+    fn high_watermark_moved(&self, partition: &Partition) {
+        if let Some(coordinator) = self.of(partition) {
+            coordinator.high_watermark_moved(partition);
+        }
+    }
+
+    fn unread_log(&self, partition: &Partition) -> Option<UnreadLog> {
+        self.of(partition)?.unread_log(partition.id().partition)
     }
 }

@@ -41,10 +41,10 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 use types::{Mutex, PartitionIndex, RwLock};
 
-use crate::fetch::DelayedFetches;
+use crate::CoordinatorSettings;
+use crate::delayed::{DelayedFetches, DelayedProduces};
 use crate::partition::{Partition, VerificationGuard};
 use crate::ports::Ports;
-use crate::produce::DelayedProduces;
 use load::LoadQueue;
 use timer_driver::Timer;
 
@@ -56,17 +56,6 @@ pub use record::Compression;
 
 /// What a shard answers, or why it does not.
 pub type ShardReply<S> = Result<<S as Shard>::Reply, Unavailable>;
-
-/// The settings that all shards of a coordinator share.
-#[derive(Clone, Copy, Debug)]
-pub struct CoordinatorSettings {
-    /// How long a reply waits for the high watermark (`offsets.commit.timeout.ms`).
-    pub write_timeout_ms: i64,
-    /// How the batches are compressed (`offsets.topic.compression.codec`).
-    pub compression: Compression,
-    /// Bytes read at once while a log is loaded (`offsets.load.buffer.size`).
-    pub load_bytes: usize,
-}
 
 /// The parts of a coordinator.
 #[derive(Debug)]

@@ -3,38 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use share_coordinator::{
-    Maintain, Maintained, OfPartition, SharePartitionKey, ShareSettings, ShareShard, ShareState,
-};
+use share_coordinator::{Maintain, Maintained, OfPartition, SharePartitionKey, ShareShard, ShareState};
 use types::{NodeId, PartitionIndex, TopicIdPartition};
 
-use super::{Ask, Asked, Coordinator, CoordinatorParts, CoordinatorSettings};
-use crate::fetch::DelayedFetches;
+use super::{Ask, Asked, Coordinator, CoordinatorParts};
+use crate::delayed::{DelayedFetches, DelayedProduces};
 use crate::partitions::Partitions;
 use crate::ports::Ports;
-use crate::produce::DelayedProduces;
-
-/// The internal topic of share partitions.
-pub const SHARE_STATE_TOPIC: &str = "__share_group_state";
-
-/// The settings of the share coordinator.
-#[derive(Clone, Copy, Debug)]
-pub struct ShareCoordinatorSettings {
-    /// Those of a shard's rules.
-    pub shard: ShareSettings,
-    /// Those of its log.
-    pub runtime: CoordinatorSettings,
-    /// `share.coordinator.state.topic.prune.interval.ms`.
-    pub prune_interval: Duration,
-    /// `share.coordinator.state.topic.num.partitions`.
-    pub partitions: i32,
-    /// `share.coordinator.state.topic.replication.factor`.
-    pub replication_factor: i16,
-    /// `share.coordinator.state.topic.segment.bytes`.
-    pub segment_bytes: i32,
-    /// `share.coordinator.state.topic.min.isr`.
-    pub min_insync_replicas: i32,
-}
+use crate::{SHARE_STATE_TOPIC, ShareCoordinatorSettings};
 
 /// Keeps the share partitions whose partitions of `__share_group_state` this broker leads.
 #[derive(Debug)]

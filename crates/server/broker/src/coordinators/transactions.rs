@@ -9,30 +9,13 @@ use types::{ProducerId, TopicPartition, TransactionVersion};
 use waits::TransactionWait;
 
 use super::{Coordinator, CoordinatorParts, ShardCall, ShardReply, ShardView, Unavailable, ViewError};
-use crate::fetch::DelayedFetches;
+use crate::delayed::{DelayedFetches, DelayedProduces};
 use crate::partitions::Partitions;
 use crate::ports::Ports;
-use crate::produce::DelayedProduces;
-use crate::{AppliedMetadata, BrokerSettings, ProducerIds, ProducerIdsError};
-
-/// The internal topic of transactions.
-pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
+use crate::{AppliedMetadata, BrokerSettings, ProducerIds, ProducerIdsError, TRANSACTIONS_TOPIC};
 
 /// The feature whose level is the version of transactions (KIP-890).
 const TRANSACTION_VERSION: &str = "transaction.version";
-
-/// How `__transaction_state` is created, when the first client looks for its coordinator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TransactionsTopicSettings {
-    /// `transaction.state.log.num.partitions`.
-    pub partitions: i32,
-    /// `transaction.state.log.replication.factor`.
-    pub replication_factor: i16,
-    /// `transaction.state.log.segment.bytes`.
-    pub segment_bytes: i32,
-    /// `transaction.state.log.min.isr`.
-    pub min_insync_replicas: i32,
-}
 
 /// Why it is not known what a transaction waits for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

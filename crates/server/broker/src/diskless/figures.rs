@@ -14,7 +14,8 @@ use super::Diskless;
 use super::buffered::Buffered;
 use super::sequencing::Progress;
 use super::upload::PutCounts;
-use crate::fetch::{FetchEntry, FetchResult};
+use crate::delayed::FetchEntry;
+use crate::fetch::FetchResult;
 use crate::partition::Distance;
 
 /// A replica that is in service misses single rounds, such as at a change of leader.

@@ -15,20 +15,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use io::Entropy;
-use types::{ErrorCode, LeaderEpoch, Mutex, Offset, PartitionIndex, TopicName, Uuid};
+use types::{ErrorCode, Mutex, Offset, PartitionIndex, TopicName, Uuid};
 
-use crate::fetch::{Changes, DelayedFetches};
 use cache::SessionCache;
 use session::Session;
 
-/// How a request names a topic: by id from Fetch v13 on, by name before.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum TopicKey {
-    /// By id.
-    Id(Uuid),
-    /// By name.
-    Name(TopicName),
-}
+use crate::TopicKey;
+use crate::delayed::{Changes, DelayedFetches};
+use crate::partition::PartitionRequest;
 
 /// A partition as a fetch request names it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -49,21 +43,6 @@ pub struct FetchPartition {
     /// The topic's name, if it is known, or was known when the partition was added to the session. With the former name of an id,
     /// the session distinguishes a topic that was created again from one that never existed (INCONSISTENT_TOPIC_ID).
     pub topic: Option<TopicName>,
-}
-
-/// The fields of a request for one partition.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PartitionRequest {
-    /// First offset wanted.
-    pub fetch_offset: Offset,
-    /// The follower's log start offset; −1 from consumers.
-    pub log_start_offset: Offset,
-    /// Bytes wanted of this partition at most.
-    pub max_bytes: i32,
-    /// The leader epoch that the client knows. Other epochs are refused (KIP-320).
-    pub current_leader_epoch: Option<LeaderEpoch>,
-    /// The epoch of the last record the client has (KIP-595).
-    pub last_fetched_epoch: Option<LeaderEpoch>,
 }
 
 /// The part of a partition's result that decides whether a session has to send it.

@@ -8,8 +8,9 @@ use hashbrown::HashMap;
 use tokio::time::Instant;
 use types::{ErrorCode, Offset, TopicIdPartition, TopicName, Uuid};
 
-use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, TopicKey, Watching};
-use crate::fetch::Changes;
+use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, Watching};
+use crate::TopicKey;
+use crate::delayed::Changes;
 
 /// One session. A partition with records in a response moves to the end of the queue, so that with a small `max.bytes` every
 /// partition is read in turn.

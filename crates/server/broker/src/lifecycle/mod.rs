@@ -4,9 +4,7 @@
 
 #[cfg(test)]
 mod controller_test;
-mod progress;
 mod registration;
-mod renewal;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,9 +21,7 @@ use types::ErrorCode;
 
 use crate::{AppliedMetadata, BrokerIdentity};
 
-pub use progress::{is_from_backup, report_progress};
 pub use registration::{Registration, register};
-pub use renewal::renew;
 
 /// How soon a broker sends the next heartbeat while it waits for the controller, if no metadata arrives.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);

@@ -27,7 +27,7 @@ impl Followed {
         let listeners = broker.partitions().listeners();
         listeners.after_replication(&self.partition, self.progress);
         listeners.check_delayed(&self.partition.id());
-        listeners.coordinators().follow(&self.partition);
+        broker.coordinators().follow(&self.partition);
     }
 }
 
@@ -203,8 +203,7 @@ fn stop_serving(
     let partition = broker.partitions().remove(id)?;
     partition.retire(led_by);
     broker.replica_fetchers().fetchers().leave(id);
-    let listeners = broker.partitions().listeners();
-    listeners.check_delayed(id);
-    listeners.coordinators().forget(&partition);
+    broker.partitions().listeners().check_delayed(id);
+    broker.coordinators().forget(&partition);
     Some(partition)
 }

@@ -1,7 +1,7 @@
 //! Follows the metadata log: opens, makes, changes and deletes the partitions that this broker hosts.
 //!
 //! [`start`] sorts out what the data directories hold, `making` makes the logs of new partitions, `hosting` takes partitions into
-//! service and out of it, `unopened` tries again what could not be opened or made, `settings` gives topics theirs.
+//! service and out of it, `unopened` notes what could not be opened or made, `retry` tries it again, `settings` gives topics theirs.
 //!
 //! *Invariant:* only one task adds, changes and removes partitions, in the order of the metadata log. An image becomes the
 //! broker's own (see [`crate::AppliedMetadata::image`]) after the partitions agree with it, and before waiting requests are
@@ -9,6 +9,7 @@
 
 mod hosting;
 mod making;
+mod retry;
 mod settings;
 mod start;
 mod unopened;
@@ -62,7 +63,7 @@ pub async fn run(
                 return;
             }
             let trying = broker.clone();
-            broker.partitions().blocking().run(move || unopened::try_again(&trying, id)).await;
+            broker.partitions().blocking().run(move || retry::try_again(&trying, id)).await;
         }
         try_again_ticks.reset();
     }

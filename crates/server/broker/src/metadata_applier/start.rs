@@ -9,7 +9,8 @@ use storage::log_dirs::{DirectoryKind, FoundLog};
 use types::{Mutex, NodeId, ReplicaDurability, TopicIdPartition, TopicPartition};
 
 use super::hosting::{host, serve};
-use super::{settings, unopened};
+use super::settings;
+use super::unopened::{self, is_claimed};
 use crate::partitions::unopened_logs::Unopened;
 use crate::{Broker, absent_logs};
 
@@ -167,14 +168,6 @@ fn sort_out(broker: &Broker) -> Result<FoundLogs, BeginError> {
     }
     let offline = absent_logs::note(broker.partitions(), &claimed);
     Ok(FoundLogs { claimed, futures, stray, offline })
-}
-
-/// Whether the partition of this log is still assigned to this broker. A topic that was created again has another id.
-pub(super) fn is_claimed(node_id: NodeId, image: &MetadataImage, found: &FoundLog) -> bool {
-    let Some(topic) = image.topics.by_name(&found.name.partition.topic) else { return false };
-    let is_same_topic = found.topic_id.is_none_or(|id| id == topic.id);
-    let partition = topic.partition(found.name.partition.partition);
-    is_same_topic && partition.is_some_and(|partition| partition.replicas.contains(&node_id))
 }
 
 /// Whether this broker should have records of the partition that `copy` belongs to. A replica that is just being added has none yet.

@@ -1,14 +1,9 @@
-//! Logs that could not be opened or created: the reason, and further attempts.
+//! Logs that could not be opened or created: the reason, and their removal.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
+use metadata::MetadataImage;
 use storage::log_dirs::{FoundLog, OpenLogError};
-use types::TopicIdPartition;
+use types::{NodeId, TopicIdPartition};
 
-use super::hosting::host;
-use super::start::{is_claimed, open};
-use crate::Broker;
 use crate::partitions::Partitions;
 use crate::partitions::unopened_logs::Unopened;
 
@@ -30,31 +25,6 @@ pub(super) fn note(partitions: &Partitions, found: &FoundLog, error: &OpenLogErr
     }
 }
 
-/// Opens a log that could not be opened yet, or makes one that could not be made when its partition came.
-pub(super) fn try_again(broker: &Arc<Broker>, id: TopicIdPartition) {
-    match broker.partitions().unopened_logs().reason(&id) {
-        Some(Unopened::NotYet { found, .. }) => {
-            open(broker, &found);
-        }
-        Some(Unopened::NotMade(_)) => make_again(broker, id),
-        // Its topic was deleted, and the log may belong to another topic with the same name.
-        Some(Unopened::Unreadable { .. } | Unopened::Offline(_)) | None => {}
-    }
-}
-
-fn make_again(broker: &Arc<Broker>, id: TopicIdPartition) {
-    let _hosting = broker.partitions().hosting();
-    let image = broker.metadata().image();
-    let topic = image.topics.by_id(id.topic_id);
-    match topic.and_then(|topic| Some((topic, topic.partition(id.partition)?))) {
-        Some((topic, partition)) if partition.replicas.contains(&broker.identity().node_id) => {
-            let hosted = host(broker, &image, topic, id.partition, partition, &BTreeSet::new());
-            hosted.into_iter().for_each(|it| it.notify(broker));
-        }
-        _ => drop(broker.partitions().unopened_logs().forget(&id)),
-    }
-}
-
 /// Removes a log that could not be opened and whose partition does not exist any more: it would block a new topic with the same
 /// name.
 pub(super) fn take_away(partitions: &Partitions, unopened: &Unopened) {
@@ -69,4 +39,12 @@ pub(super) fn take_away(partitions: &Partitions, unopened: &Unopened) {
     if let Err(error) = taken {
         tracing::error!(code = "disk-error", partition = %found.name.partition, %error, "log of a deleted partition not removed yet");
     }
+}
+
+/// Whether the partition of this log is still assigned to this broker. A topic that was created again has another id.
+pub(super) fn is_claimed(node_id: NodeId, image: &MetadataImage, found: &FoundLog) -> bool {
+    let Some(topic) = image.topics.by_name(&found.name.partition.topic) else { return false };
+    let is_same_topic = found.topic_id.is_none_or(|id| id == topic.id);
+    let partition = topic.partition(found.name.partition.partition);
+    is_same_topic && partition.is_some_and(|partition| partition.replicas.contains(&node_id))
 }

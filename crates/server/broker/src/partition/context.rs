@@ -15,8 +15,8 @@ use tokio::time::Instant;
 use types::NodeId;
 
 use super::BucketGate;
-use crate::log_sync_driver::LogSyncs;
-use crate::partitions::handovers::Handovers;
+use super::handovers::Handovers;
+use super::log_syncs::LogSyncs;
 
 /// How often replicas have left and joined the ISR of the partitions that this broker leads.
 #[derive(Debug, Default)]

@@ -3,22 +3,12 @@
 use std::sync::atomic::Ordering;
 
 use ::replication::leadership::FollowerFetch;
-use types::{BrokerEpoch, NodeId, Offset};
+use types::Offset;
 
 use super::{
-    Advance, FollowerError, IsrAnswer, IsrProposal, LeaderEpoch, Leadership, LeadershipError, Partition,
-    PartitionRead, ReadRequest,
+    Advance, FetchingReplica, FollowerError, IsrAnswer, IsrProposal, LeaderEpoch, Leadership,
+    LeadershipError, Partition, PartitionRead, PartitionRequest, ReadRequest,
 };
-use crate::fetch_sessions::PartitionRequest;
-
-/// Who fetches as a replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct FetchingReplica {
-    /// Its node.
-    pub id: NodeId,
-    /// The registration of its broker; `None` before Fetch v15 (KIP-903).
-    pub broker_epoch: Option<BrokerEpoch>,
-}
 
 /// The changes after a fetch of a follower, or after time has passed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

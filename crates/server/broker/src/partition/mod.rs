@@ -13,9 +13,11 @@ mod delete_records;
 mod diskless;
 mod error;
 mod follower;
+pub(crate) mod handovers;
 mod high_watermark;
 mod leading;
 mod list_offsets;
+mod log_syncs;
 mod mirror;
 mod nearest;
 mod read;
@@ -51,10 +53,12 @@ pub use error::{LeadershipError, PartitionAppendError, PartitionReadError, Schem
 pub(crate) use follower::Fetched;
 pub use follower::FollowError;
 pub use high_watermark::Advance;
-pub use leading::{Acknowledgement, FetchingReplica, ReplicationProgress};
+pub use leading::{Acknowledgement, ReplicationProgress};
 pub use list_offsets::{ListOffsetsError, OffsetsRequest};
 pub use mirror::EndedCopy;
-pub use read::{FetchResult, Isolation, PartitionRead, ReadFrom, ReadRequest, Source};
+pub use read::{
+    FetchResult, FetchingReplica, Isolation, PartitionRead, PartitionRequest, ReadFrom, ReadRequest, Source,
+};
 pub use storage::{
     AbortedTransaction, AppendError, FoundOffset, LogError, OffsetQuery, ReadError, VerificationGuard,
 };

@@ -2,11 +2,10 @@
 
 use io::FileRegion;
 use storage::{AbortedTransaction, IoMode, LogOffsets, ReadError, ReadUpTo};
-use types::{LeaderEpoch, NodeId, Offset};
+use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 
 use super::error::PartitionReadError;
-use super::{FetchingReplica, LeadershipError, Partition};
-use crate::fetch_sessions::PartitionRequest;
+use super::{LeadershipError, Partition};
 
 /// Up to where a reader sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +36,30 @@ pub enum ReadFrom {
     Leader,
     /// Followers, too: each answers up to the high watermark that it has heard of (KIP-392).
     AnyReplica,
+}
+
+/// The fields of a request for one partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PartitionRequest {
+    /// First offset wanted.
+    pub fetch_offset: Offset,
+    /// The follower's log start offset; −1 from consumers.
+    pub log_start_offset: Offset,
+    /// Bytes wanted of this partition at most.
+    pub max_bytes: i32,
+    /// The leader epoch that the client knows. Other epochs are refused (KIP-320).
+    pub current_leader_epoch: Option<LeaderEpoch>,
+    /// The epoch of the last record the client has (KIP-595).
+    pub last_fetched_epoch: Option<LeaderEpoch>,
+}
+
+/// Who fetches as a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FetchingReplica {
+    /// Its node.
+    pub id: NodeId,
+    /// The registration of its broker; `None` before Fetch v15 (KIP-903).
+    pub broker_epoch: Option<BrokerEpoch>,
 }
 
 /// What to read.

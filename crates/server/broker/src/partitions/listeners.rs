@@ -5,19 +5,27 @@ use std::sync::Arc;
 
 use io::Blocking;
 use types::TopicIdPartition;
+use waits::UnreadLog;
 
-use crate::alter_partition_driver::IsrProposals;
-use crate::coordinators::list::Coordinators;
-use crate::fetch::DelayedFetches;
+use super::isr_proposals::IsrProposals;
+use crate::delayed::{DelayedFetches, DelayedProduces};
 use crate::partition::{Advance, Appended, Partition, ReplicationProgress};
-use crate::produce::DelayedProduces;
+
+/// The coordinators, as the partitions of their topics see them.
+pub(crate) trait CoordinatorListener: std::fmt::Debug + Send + Sync {
+    /// The high watermark of a partition moved: replies may wait for that.
+    fn high_watermark_moved(&self, partition: &Partition);
+
+    /// The partition's log, if it is a coordinator's and the coordinator cannot read it.
+    fn unread_log(&self, partition: &Partition) -> Option<UnreadLog>;
+}
 
 /// Everything that depends on the offsets of partitions.
 #[derive(Debug)]
 pub(crate) struct PartitionListeners {
     delayed_produces: DelayedProduces,
     delayed_fetches: DelayedFetches,
-    coordinators: Arc<Coordinators>,
+    coordinators: Arc<dyn CoordinatorListener>,
     isr_proposals: IsrProposals,
     /// Followers of all topics may have consumers: `replica.selector.class` is set.
     has_selector: bool,
@@ -28,7 +36,7 @@ impl PartitionListeners {
     pub(crate) fn new(
         delayed_produces: DelayedProduces,
         delayed_fetches: DelayedFetches,
-        coordinators: Arc<Coordinators>,
+        coordinators: Arc<dyn CoordinatorListener>,
         has_selector: bool,
         blocking: Blocking,
     ) -> Self {
@@ -99,8 +107,8 @@ impl PartitionListeners {
     }
 
     /// The coordinators, whose replies wait for the high watermark.
-    pub(crate) fn coordinators(&self) -> &Arc<Coordinators> {
-        &self.coordinators
+    pub(crate) fn coordinators(&self) -> &dyn CoordinatorListener {
+        &*self.coordinators
     }
 
     /// Partitions whose in-sync replicas the controller has to confirm.

@@ -6,6 +6,7 @@
 //! | `unopened_logs` | the partitions whose logs are not open, and why |
 //! | `former_traffic` | what clients did with partitions that are not here any more |
 //! | `listeners` | what happens after the offsets of a partition have changed |
+//! | `isr_proposals` | the partitions whose in-sync replicas the controller has to confirm |
 //! | `delete_records`, `describe_log_dirs` | the requests of these names |
 //! | `mirrors` | what a link does to the logs of its mirrors |
 //! | `why_partition`, `why_node` | what requests wait for, for `milena why` and `milena doctor` |
@@ -13,7 +14,7 @@
 mod delete_records;
 mod describe_log_dirs;
 mod former_traffic;
-pub(crate) mod handovers;
+mod isr_proposals;
 mod listeners;
 mod mirrors;
 mod registry;
@@ -29,15 +30,14 @@ use io::{Blocking, Clock};
 use storage::log_dirs::LogDirs;
 use types::{LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition};
 
-use crate::AppliedMetadata;
-use crate::fetch_sessions::TopicKey;
+use crate::partition::handovers::Handovers;
 use crate::partition::{Partition, PartitionContext};
 use crate::ports::Ports;
+use crate::{AppliedMetadata, TopicKey};
 
 pub use describe_log_dirs::{DescribedLogDir, DescribedReplica};
 pub(crate) use former_traffic::FormerTraffic;
-use handovers::Handovers;
-pub(crate) use listeners::PartitionListeners;
+pub(crate) use listeners::{CoordinatorListener, PartitionListeners};
 use registry::PartitionRegistry;
 use unopened_logs::UnopenedLogs;
 pub use why_node::NodeWhy;

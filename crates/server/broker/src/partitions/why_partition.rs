@@ -11,9 +11,8 @@ use waits::{OpenTransaction, PartitionWait, TierWait, UnopenedLog, WaitingFetch}
 
 use super::Partitions;
 use super::unopened_logs::Unopened;
-use crate::fetch::DelayedFetch;
+use crate::delayed::{DelayedFetch, DelayedProduce};
 use crate::partition::{Isolation, Partition, ProducerEntry, TierSummary};
-use crate::produce::DelayedProduce;
 
 /// Waiting requests of one kind that are listed; the others are counted.
 const REQUESTS_TOLD_MAX: usize = 100;

@@ -11,10 +11,10 @@ use record::AnyHeader;
 use record::validate::{self, InvalidBatch, ValidateError};
 use tokio::time::Instant;
 use transaction_coordinator::Producer;
-use types::{LeaderEpoch, Offset, ProducerId, TopicIdPartition};
+use types::{LeaderEpoch, Offset, ProducerId};
 use waits::WaitingClient;
 
-use crate::Purgatory;
+use crate::delayed::{DelayedProduce, DelayedProduces};
 use crate::partition::{
     Acknowledgement, Appended, LeadershipError, Partition, PartitionAppendError, VerificationGuard,
 };
@@ -132,20 +132,6 @@ impl Unacknowledged {
             is_flush_due,
         })
     }
-}
-
-/// Produce requests that wait for their acknowledgement, and DeleteRecords that wait for followers, without a note.
-pub type DelayedProduces = Purgatory<TopicIdPartition, DelayedProduce>;
-
-/// What is noted of one partition of a Produce request that waits.
-#[derive(Clone, Debug)]
-pub struct DelayedProduce {
-    pub(crate) client: Arc<WaitingClient>,
-    pub(crate) end: Offset,
-    /// The log has to be flushed first.
-    pub(crate) is_flush_due: bool,
-    pub(crate) since: Instant,
-    pub(crate) deadline: Instant,
 }
 
 /// Why an appended entry was not acknowledged in time.

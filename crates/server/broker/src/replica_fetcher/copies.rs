@@ -13,9 +13,9 @@ use tokio::time::Instant;
 use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
 
 use super::ReplicaFetcherManager;
-use super::leader::{Asked, Ranged};
+use super::leader::Ranged;
 use super::replica_fetchers::{Following, FoundStart, News};
-use super::requests::error_code;
+use super::requests::{Asked, error_code};
 use crate::partition::{Fetched, FollowError, Partition};
 use crate::partitions::Partitions;
 

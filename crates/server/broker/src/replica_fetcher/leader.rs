@@ -10,10 +10,10 @@ use protocol::Request;
 use protocol::messages::fetch_request::FetchRequest;
 use protocol::messages::fetch_response::FetchResponse;
 use tokio::time::timeout;
-use types::{ErrorCode, LeaderEpoch, NodeId, TopicIdPartition, TopicPartition};
+use types::{ErrorCode, NodeId, TopicIdPartition, TopicPartition};
 
 use super::ReplicaFetcherManager;
-use super::requests::{self, EARLIEST, FETCH_VERSION_MIN, LATEST, error_code};
+use super::requests::{self, Asked, EARLIEST, FETCH_VERSION_MIN, LATEST, error_code};
 
 /// How long to wait until the metadata contains the leader's address, before that is logged.
 const ADDRESS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -27,14 +27,6 @@ pub(super) enum LeaderError {
     /// It refuses the whole request.
     #[error("it answers {0}")]
     Refused(ErrorCode),
-}
-
-/// A partition in a request to its leader.
-#[derive(Clone, Debug)]
-pub(super) struct Asked {
-    pub(super) id: TopicIdPartition,
-    pub(super) name: TopicPartition,
-    pub(super) leader_epoch: LeaderEpoch,
 }
 
 /// The range of the leader's log.

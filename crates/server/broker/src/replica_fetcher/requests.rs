@@ -7,9 +7,7 @@ use protocol::messages::fetch_request::{
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::messages::list_offsets_response::ListOffsetsResponse;
 use replication::follower::FetchPlan;
-use types::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset, TopicPartition};
-
-use super::leader::Asked;
+use types::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicPartition};
 
 /// First version that names topics by id (KIP-516). Every broker of a cluster with a supported `metadata.version` speaks it.
 pub(super) const FETCH_VERSION_MIN: i16 = 13;
@@ -75,6 +73,14 @@ pub(super) fn fetch(
         forgotten_topics_data,
         ..Default::default()
     }
+}
+
+/// A partition in a request to its leader.
+#[derive(Clone, Debug)]
+pub(super) struct Asked {
+    pub(super) id: TopicIdPartition,
+    pub(super) name: TopicPartition,
+    pub(super) leader_epoch: LeaderEpoch,
 }
 
 /// Asks as a replica where logs begin ([`EARLIEST`]) or end ([`LATEST`]).

@@ -16,7 +16,7 @@ use types::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition, Uuid};
 
 use super::ShareGroups;
 use super::persister::StateCall;
-use crate::coordinators::share::SHARE_STATE_TOPIC;
+use crate::SHARE_STATE_TOPIC;
 use crate::coordinators::{Asked, Unavailable};
 
 /// The maximum number of concurrent calls that one request makes to share coordinators or to partition leaders.

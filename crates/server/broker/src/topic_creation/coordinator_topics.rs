@@ -4,9 +4,7 @@ use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicCo
 use types::ErrorCode;
 
 use super::TopicCreation;
-use crate::coordinators::groups::OFFSETS_TOPIC;
-use crate::coordinators::share::SHARE_STATE_TOPIC;
-use crate::coordinators::transactions::TRANSACTIONS_TOPIC;
+use crate::{OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 
 /// A topic whose partitions are the shards of a coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

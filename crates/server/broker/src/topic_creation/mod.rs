@@ -10,10 +10,10 @@ use controller_channel::{ChannelError, ControllerChannel};
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
 use types::ErrorCode;
 
-use crate::coordinators::groups::OffsetsTopicSettings;
-use crate::coordinators::share::ShareCoordinatorSettings;
-use crate::coordinators::transactions::TransactionsTopicSettings;
-use crate::{AppliedMetadata, BrokerSettings};
+use crate::{
+    AppliedMetadata, AutomaticTopicSettings, BrokerSettings, OffsetsTopicSettings, ShareCoordinatorSettings,
+    TransactionsTopicSettings,
+};
 
 pub use coordinator_topics::CoordinatorTopic;
 
@@ -22,17 +22,6 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a topic was not created; `None` if it was.
 pub type CreationRefused = Option<(ErrorCode, Option<String>)>;
-
-/// How topics are created by their first use (KAFKA-19655). What is `None` is not in the broker's file: the controller decides.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct AutomaticTopicSettings {
-    /// `auto.create.topics.enable`.
-    pub is_enabled: bool,
-    /// `num.partitions`.
-    pub partitions: Option<i32>,
-    /// `default.replication.factor`.
-    pub replication_factor: Option<i16>,
-}
 
 impl AutomaticTopicSettings {
     /// The request for a topic. The default dead-letter topic of a share group has no retention, whoever uses it first.

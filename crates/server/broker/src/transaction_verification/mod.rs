@@ -5,13 +5,13 @@
 //! marker that is written in between invalidates the guard. If the transaction is already open in a partition, nothing has to
 //! be verified there.
 //!
-//! The coordinator may be on another broker: see `remote`.
+//! The coordinator may be on another broker: see `remote`. `offset_commit` verifies the offsets that a group commits in a transaction.
 
+mod offset_commit;
 mod remote;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use coordinator::Unavailable;
 use io::Clock;
@@ -22,10 +22,11 @@ use transaction_coordinator::{
 };
 use types::{TopicPartition, TransactionVersion};
 
-use crate::coordinators::transactions::{TRANSACTIONS_TOPIC, TransactionCoordinator};
+use crate::coordinators::transactions::TransactionCoordinator;
 use crate::partition::{LeadershipError, Partition, VerificationGuard};
 use crate::partitions::Partitions;
-use crate::{AppliedMetadata, Peers};
+use crate::{AppliedMetadata, JoinRetries, Peers, TRANSACTIONS_TOPIC};
+pub use offset_commit::TransactionalCommitError;
 
 /// Asks the coordinators of transactions, on this broker and on others.
 #[derive(Debug)]
@@ -36,15 +37,6 @@ pub struct TransactionVerifier {
     peers: Arc<Peers>,
     retries: JoinRetries,
     clock: Clock,
-}
-
-/// How long a partition that joins a transaction waits for the previous transaction, whose markers are being written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct JoinRetries {
-    /// Between two tries: `add.partitions.to.txn.retry.backoff.ms`.
-    pub back_off: Duration,
-    /// No try begins after it: `add.partitions.to.txn.retry.backoff.max.ms`.
-    pub longest: Duration,
 }
 
 /// What a client's request does to the transaction.

@@ -15,7 +15,7 @@ use types::{PartitionIndex, TopicPartition};
 
 use super::TransactionMarkers;
 use super::write::{MarkerError, MarkerWrite, Outcome};
-use crate::coordinators::transactions::TRANSACTIONS_TOPIC;
+use crate::TRANSACTIONS_TOPIC;
 use crate::coordinators::{EndOfTransaction, ShardCall};
 
 /// The first pause before a marker is tried again; it doubles up to the longest.

@@ -17,8 +17,8 @@ use types::{Offset, PartitionIndex};
 
 use super::TransactionMarkers;
 use super::write::MarkerWrite;
+use crate::TRANSACTIONS_TOPIC;
 use crate::coordinators::EndOfTransaction;
-use crate::coordinators::transactions::TRANSACTIONS_TOPIC;
 use crate::partition::Partition;
 use crate::partitions::Partitions;
 

@@ -9,11 +9,10 @@ use types::{TopicName, TopicPartition};
 use waits::WaitingClient;
 
 use super::TransactionMarkers;
-use crate::coordinators::groups::OFFSETS_TOPIC;
 use crate::coordinators::{EndOfTransaction, ShardCall, batches};
-use crate::fetch_sessions::TopicKey;
 use crate::partition::{PartitionAppendError, ProducerStateError, TransactionTerms};
 use crate::produce::{AcknowledgementError, Unacknowledged};
+use crate::{OFFSETS_TOPIC, TopicKey};
 
 /// How long a marker waits until the in-sync replicas have it; then it is written again, which does no harm.
 const ACKNOWLEDGEMENT_TIMEOUT: Duration = Duration::from_secs(30);

@@ -7,7 +7,8 @@
 //! The group's partition of `__consumer_offsets` joins the transaction. Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 //! GROUP_AUTHORIZATION_FAILED, and those of AddPartitionsToTxn.
 
-use broker::coordinators::groups::{GroupCoordinator, OFFSETS_TOPIC};
+use broker::OFFSETS_TOPIC;
+use broker::coordinators::groups::GroupCoordinator;
 use broker::coordinators::transactions::TransactionCoordinator;
 use net::Request;
 use protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;

@@ -9,9 +9,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::fetch_sessions::TopicKey;
 use broker::partition::Partition;
-use broker::{Partitions, TimedOut};
+use broker::{Partitions, TimedOut, TopicKey};
 use net::{Answer, Request};
 use protocol::messages::delete_records_request::{
     DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,

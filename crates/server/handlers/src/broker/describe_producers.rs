@@ -3,9 +3,8 @@
 //! Broker listeners; any replica answers. Needs READ on the topic. Errors of a partition: INVALID_TOPIC_EXCEPTION,
 //! TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER (no replica here).
 
-use broker::Partitions;
-use broker::fetch_sessions::TopicKey;
 use broker::partition::ProducerEntry;
+use broker::{Partitions, TopicKey};
 use controller_node::check_name;
 use net::Request;
 use protocol::messages::describe_producers_request::DescribeProducersRequest;

@@ -30,8 +30,9 @@ mod stand_in;
 use std::sync::Arc;
 use std::time::Duration;
 
+use broker::delayed::FetchEntry;
 use broker::diskless::{Diskless, ReaderMeter};
-use broker::fetch::{FetchEntry, FetchService};
+use broker::fetch::FetchService;
 use broker::fetch_sessions::FetchContext;
 use broker::partition::ReadFrom;
 use broker::{ClientQuotas, Partitions};

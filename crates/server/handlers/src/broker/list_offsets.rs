@@ -19,10 +19,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::fetch_sessions::TopicKey;
 use broker::partition::{FoundOffset, Isolation, OffsetQuery, OffsetsRequest, Partition, ReadFrom};
 use broker::tiered_storage::TieredStorage;
-use broker::{Partitions, record_times};
+use broker::{Partitions, TopicKey, record_times};
 use net::{Answer, Request};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest};
 use protocol::messages::list_offsets_response::{

@@ -4,8 +4,7 @@
 //! partition: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH,
 //! TOPIC_AUTHORIZATION_FAILED. The end of an unknown epoch is −1.
 
-use broker::Partitions;
-use broker::fetch_sessions::TopicKey;
+use broker::{Partitions, TopicKey};
 use net::Request;
 use protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderEpochRequest, OffsetForLeaderPartition,

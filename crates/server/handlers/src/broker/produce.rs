@@ -31,11 +31,10 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::Partitions;
 use broker::diskless::{ClientZone, Diskless, ProduceTerms, Sequencing};
-use broker::fetch_sessions::TopicKey;
 use broker::produce::{Appending, InTransaction, ProduceEntry, ProduceOutcome, ProduceService};
 use broker::transaction_verification::TransactionVerifier;
+use broker::{Partitions, TopicKey};
 use net::Request;
 use protocol::messages::produce_request::{ProduceRequest, TopicProduceData};
 use protocol::messages::produce_response::{PartitionProduceResponse, ProduceResponse, TopicProduceResponse};

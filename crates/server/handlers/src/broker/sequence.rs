@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use broker::TopicKey;
 use broker::diskless::{Diskless, Progress, Sequencer};
-use broker::fetch_sessions::TopicKey;
 use broker::partition::{AppendError, Partition, PartitionAppendError, VerificationGuard};
 use broker::produce::{AcknowledgementError, ProduceOutcome, Unacknowledged, check_records};
 use broker::transaction_verification::ToVerify;

@@ -15,9 +15,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::fetch_sessions::TopicKey;
 use broker::share_groups::{ChargeQuota, ShareFetch};
-use broker::{ClientQuotas, FetchDecision};
+use broker::{ClientQuotas, FetchDecision, TopicKey};
 use net::Answer;
 use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_fetch_response::ShareFetchResponse;

@@ -4,8 +4,7 @@
 use std::cell::Cell;
 use std::path::Path;
 
-use broker::LookupError;
-use broker::fetch_sessions::TopicKey;
+use broker::{LookupError, TopicKey};
 use controller_node::{DirectoryAssignment, FeatureUpdate, UpgradeType, records_at};
 use io::disk::SimulatedDisk;
 use io::{Disk, Entropy};

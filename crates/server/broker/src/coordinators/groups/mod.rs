@@ -3,13 +3,11 @@
 //! | file | what |
 //! |---|---|
 //! | `jobs` | work that the shards leave to their callers: assignments, and the topics that match patterns |
-//! | `commit_in_transaction` | TxnOffsetCommit, which both coordinators take part in |
 //! | `cluster_view` | the topics, racks and settings that the shards know |
 //! | `known` | all groups, for the page of metrics |
 //! | `why` | what a group waits for, for `milena why` |
 
 mod cluster_view;
-mod commit_in_transaction;
 mod jobs;
 mod known;
 mod why;
@@ -27,36 +25,20 @@ use metadata::{MetadataImage, TopicChange};
 use types::{NodeId, PartitionIndex, TopicName, Uuid};
 
 use super::{Asked, Coordinator, CoordinatorParts, EndOfTransaction, NotificationKind, ShardCall};
-use crate::fetch::DelayedFetches;
+use crate::delayed::{DelayedFetches, DelayedProduces};
 use crate::partition::ProducerStateError;
 use crate::partitions::Partitions;
 use crate::ports::Ports;
-use crate::produce::DelayedProduces;
-use crate::{AppliedMetadata, BrokerSettings};
+use crate::{AppliedMetadata, BrokerSettings, OFFSETS_TOPIC};
 
 use cluster_view::BrokerCluster;
-pub use commit_in_transaction::TransactionalCommitError;
 pub use known::KnownGroups;
 pub use why::GroupWhyError;
-
-/// The internal topic of groups and committed offsets.
-pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The feature that enables the consumer protocol (KIP-848).
 const GROUP_VERSION: &str = "group.version";
 /// The feature that enables streams groups (KIP-1071).
 const STREAMS_VERSION: &str = "streams.version";
-
-/// How `__consumer_offsets` is created, when the first client looks for its coordinator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OffsetsTopicSettings {
-    /// `offsets.topic.num.partitions`.
-    pub partitions: i32,
-    /// `offsets.topic.replication.factor`.
-    pub replication_factor: i16,
-    /// `offsets.topic.segment.bytes`.
-    pub segment_bytes: i32,
-}
 
 /// The shards of `__consumer_offsets`. They are created before the partitions of the broker, which notify them.
 #[derive(Debug)]
@@ -102,10 +84,10 @@ impl GroupShards {
 /// Coordinates the groups whose partitions of `__consumer_offsets` this broker leads.
 #[derive(Debug)]
 pub struct GroupCoordinator {
-    shards: Arc<Coordinator<GroupShard>>,
+    pub(crate) shards: Arc<Coordinator<GroupShard>>,
     cluster: Arc<ArcSwap<BrokerCluster>>,
-    metadata: Arc<AppliedMetadata>,
-    partitions: Arc<Partitions>,
+    pub(crate) metadata: Arc<AppliedMetadata>,
+    pub(crate) partitions: Arc<Partitions>,
     activity: Arc<GroupActivity>,
     settings: GroupSettings,
     /// `group.coordinator.rebalance.protocols` contains the consumer protocol.

@@ -6,7 +6,8 @@ use metadata::MetadataImage;
 use types::{Offset, TopicIdPartition, TopicPartition};
 use waits::{GroupWait, LaggingPartition};
 
-use super::{GroupCoordinator, OFFSETS_TOPIC};
+use super::GroupCoordinator;
+use crate::OFFSETS_TOPIC;
 use crate::coordinators::{ShardView, ViewError};
 
 /// Consumers with automatic commits commit every five seconds. After this time without a commit, a member is reported.

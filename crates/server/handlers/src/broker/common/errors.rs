@@ -1,17 +1,15 @@
 //! From the services' errors to the wire's codes: one function for each error type.
 
-use broker::LookupError;
 use broker::coordinators::Unavailable;
-use broker::coordinators::groups::TransactionalCommitError;
-use broker::fetch_sessions::TopicKey;
 use broker::partition::{
     DeleteRecordsError, LeadershipError, ListOffsetsError, PartitionAppendError, PartitionReadError,
     ProducerStateError,
 };
 use broker::produce::AcknowledgementError;
 use broker::share_groups::{AcknowledgeFailure, ShareFetchError, ShareOffsetsError};
-use broker::transaction_verification::VerificationError;
+use broker::transaction_verification::{TransactionalCommitError, VerificationError};
 use broker::txn_markers::MarkerError;
+use broker::{LookupError, TopicKey};
 use group_coordinator::GroupError;
 use share_coordinator::partition::AcknowledgeError;
 use share_coordinator::sessions::SessionError;

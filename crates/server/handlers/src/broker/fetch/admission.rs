@@ -1,8 +1,8 @@
 //! Which partitions of a Fetch request are read.
 
-use broker::Partitions;
-use broker::fetch::FetchEntry;
-use broker::fetch_sessions::{FetchPartition, TopicKey};
+use broker::delayed::FetchEntry;
+use broker::fetch_sessions::FetchPartition;
+use broker::{Partitions, TopicKey};
 use net::Request;
 use types::{ErrorCode, LeaderEpoch, NodeId, TopicName};
 

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use broker::fetch::{FetchEntry, FetchResult, FetchService};
-use broker::fetch_sessions::{ResultSummary, TopicKey};
-use broker::{AppliedMetadata, FetchDecision};
+use broker::delayed::FetchEntry;
+use broker::fetch::{FetchResult, FetchService};
+use broker::fetch_sessions::ResultSummary;
+use broker::{AppliedMetadata, FetchDecision, TopicKey};
 use io::FileRegion;
 use net::{RequestHeader, Response};
 use protocol::messages::fetch_response::{FetchResponse, FetchableTopicResponse, PartitionData};

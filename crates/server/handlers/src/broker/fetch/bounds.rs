@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use broker::fetch::FetchBounds;
+use broker::delayed::FetchBounds;
 use broker::partition::{FetchingReplica, Isolation, ReadFrom};
 use protocol::messages::fetch_request::FetchRequest;
 use types::{BrokerEpoch, NodeId};

@@ -1,10 +1,9 @@
 //! The partitions of a Fetch request: those that it names, and those of its session (KIP-227).
 
-use broker::AppliedMetadata;
 use broker::fetch::FetchService;
-use broker::fetch_sessions::{
-    FetchContext, FetchPartition, PartitionKey, PartitionRequest, SessionRequest, TopicKey, Watching,
-};
+use broker::fetch_sessions::{FetchContext, FetchPartition, PartitionKey, SessionRequest, Watching};
+use broker::partition::PartitionRequest;
+use broker::{AppliedMetadata, TopicKey};
 use protocol::messages::fetch_request::FetchRequest;
 use types::{LeaderEpoch, Offset, PartitionIndex, Uuid};
 

@@ -1,7 +1,8 @@
 //! A consumer that takes this follower for the leader of a diskless partition.
 
+use broker::delayed::FetchEntry;
 use broker::diskless::{ClientZone, Diskless};
-use broker::fetch::{FetchEntry, FetchResult};
+use broker::fetch::FetchResult;
 use broker::partition::{LeadershipError, PartitionReadError, ReadError};
 use types::{ErrorCode, LeaderEpoch, NodeId};
 

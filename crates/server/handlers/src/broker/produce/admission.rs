@@ -1,6 +1,6 @@
 //! Which partitions of a Produce request are tried.
 
-use broker::fetch_sessions::TopicKey;
+use broker::TopicKey;
 use broker::produce::{InTransaction, ProduceEntry, RecordsError};
 use bytes::Bytes;
 use types::{ErrorCode, LeaderEpoch, NodeId, PartitionIndex};

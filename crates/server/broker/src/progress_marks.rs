@@ -11,8 +11,8 @@ use metadata::{BrokerRegistration, VersionRange};
 use storage::log_dirs::LogDirs;
 use tokio::time::sleep;
 
-use super::{Registration, register};
 use crate::Broker;
+use crate::lifecycle::{Registration, register};
 
 /// The feature whose highest level is the mark. Its lowest level is 0, so every controller accepts and stores it.
 const FEATURE: &str = "milena.progress";

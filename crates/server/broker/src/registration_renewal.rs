@@ -9,7 +9,7 @@ use std::time::Duration;
 use metadata::MetadataImage;
 use tokio::time::sleep;
 
-use super::{LifecycleError, Registration, register};
+use crate::lifecycle::{LifecycleError, Registration, register};
 use crate::{Broker, BrokerIdentity};
 
 /// How long one attempt may take.

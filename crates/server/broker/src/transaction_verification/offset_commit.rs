@@ -5,11 +5,11 @@ use group_coordinator::offsets::{CommitOffsetsInTransaction, CommittedPartition}
 use group_coordinator::{GroupError, GroupRequest};
 use transaction_coordinator::Producer;
 
-use super::{GroupCoordinator, OFFSETS_TOPIC};
+use super::{Joining, ToVerify, TransactionVerifier, VerificationError};
 use crate::coordinators::Asked;
-use crate::fetch_sessions::TopicKey;
+use crate::coordinators::groups::GroupCoordinator;
 use crate::partition::ProducerStateError;
-use crate::transaction_verification::{Joining, ToVerify, TransactionVerifier, VerificationError};
+use crate::{OFFSETS_TOPIC, TopicKey};
 
 /// Why the offsets were not passed to the group.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
