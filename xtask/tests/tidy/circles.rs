@@ -8,44 +8,16 @@ use crate::tree;
 /// Modules by their paths (`a::b`; the root has the empty path), and the modules that each imports.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
+/// A path in a source.
+struct Path {
+    text: String,
+    /// The name that a `use` gives it in its module.
+    name: Option<String>,
+}
+
 /// Imports that would close a circle: the crate, the module, what it imports, and the reason.
 const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
-    ("broker", "log_retention", &["log_cleaner"], "the cleaner runs it, with the same pauses"),
-    (
-        "broker",
-        "metadata_applier::hosting",
-        &["metadata_applier::unopened"],
-        "a partition that cannot be opened is hosted later",
-    ),
-    (
-        "broker",
-        "metadata_applier::start",
-        &["metadata_applier::unopened"],
-        "a log is opened in the same steps at the start and later",
-    ),
-    (
-        "broker",
-        "replica_fetcher::requests",
-        &["replica_fetcher::leader"],
-        "requests are made of what is asked of a leader",
-    ),
-    ("client", "admin", &["builder"], "each client has a function for its builder"),
-    ("client", "consumer", &["builder"], "each client has a function for its builder"),
-    (
-        "client",
-        "consumer::assignor::sticky",
-        &["consumer::assignor::general", "consumer::assignor::quota"],
-        "two ways to change one assignment",
-    ),
-    ("client", "consumer::coordinator_driver", &["consumer::consumer_driver"], "a driver and its helper"),
-    ("client", "producer", &["builder"], "each client has a function for its builder"),
-    ("client", "share_consumer", &["builder"], "each client has a function for its builder"),
-    (
-        "record-formats",
-        "input::reading",
-        &["input::lines", "input::objects", "input::rows"],
-        "parsers hand their records to the thread that runs them",
-    ),
+    ("backup", "reversal", &["chain"], "a reversal reads the chains of a catalog"),
     (
         "config",
         "node_key",
@@ -53,6 +25,8 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
         "the table of all keys has the type of its rows",
     ),
     ("config", "node_listeners", &["roles"], "which listeners a node needs depends on its roles"),
+    ("config", "replication_throttles", &["broker_layers"], "throttles are read from the layers of a broker"),
+    ("config", "roles", &["node_config"], "roles are checked against all settings of a node"),
     (
         "config",
         "topic_key",
@@ -65,19 +39,36 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
         &["broker_layers", "replication_throttles"],
         "topics override brokers, and show where a value is from",
     ),
+    ("connect/amqp-model", "store::subscription", &["store::view"], "a subscription and its view"),
+    ("connect/change-events", "events", &["snapshots"], "events hold the state of snapshots"),
+    ("connect/change-events", "settings", &["events", "events::shape"], "settings name tables"),
+    (
+        "controller",
+        "controller",
+        &["brokers", "topics::partition_budget"],
+        "the controller holds the state of its parts",
+    ),
+    ("controller-channel", "attempts", &["channel"], "attempts fail with the channel's error"),
     (
         "controller-node",
         "controller_driver",
         &["controller_handle", "controller_node", "idle_records", "timers"],
         "the driver and the parts that it runs",
     ),
-    ("embedded", "host", &["milena"], "the thread of a node and its handle"),
+    ("group-coordinator", "classic::event_context", &["request"], "a context collects replies"),
+    (
+        "group-coordinator",
+        "classic::group",
+        &["classic::rebalance"],
+        "a group holds the delay of its rebalance",
+    ),
     (
         "group-coordinator",
         "consumer::job",
         &["consumer::paused"],
         "a job holds the requests that wait for it",
     ),
+    ("group-coordinator", "consumer::request", &["consumer::job"], "a request can contain a job"),
     ("group-coordinator", "groups", &["uncommitted"], "groups hold what undoes their changes"),
     (
         "group-coordinator",
@@ -85,13 +76,72 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
         &["offsets::delete"],
         "offsets hold what undoes their changes",
     ),
+    (
+        "group-coordinator",
+        "records::consumer_record",
+        &["consumer::group"],
+        "records have the group's type of epochs",
+    ),
+    (
+        "group-coordinator",
+        "records::streams_record",
+        &["streams::group"],
+        "records have the group's type of epochs",
+    ),
+    ("group-coordinator", "request", &["list", "shard"], "the enum of all requests and their handlers"),
+    ("group-coordinator", "share::group", &["records::share_record"], "a group replays its records"),
+    (
+        "group-coordinator",
+        "streams::group",
+        &["streams::topology_description", "streams::warm_ups"],
+        "a group holds the state of its parts",
+    ),
+    ("group-coordinator", "uncommitted", &["groups", "share::group"], "changes are undone in their groups"),
     ("handlers", "api_versions", &["routes"], "the list of APIs includes this one"),
+    (
+        "metadata",
+        "supported_features",
+        &["image", "image::registration"],
+        "features are checked against an image",
+    ),
+    ("milena-client", "admin", &["builder"], "each client has a function for its builder"),
+    ("milena-client", "consumer", &["builder"], "each client has a function for its builder"),
+    (
+        "milena-client",
+        "consumer::assignor::sticky",
+        &["consumer::assignor::general", "consumer::assignor::quota"],
+        "two ways to change one assignment",
+    ),
+    ("milena-client", "consumer::config", &["consumer::interceptor"], "the settings hold interceptors"),
+    (
+        "milena-client",
+        "consumer::coordinator_driver",
+        &["consumer::consumer_driver"],
+        "a driver and its helper",
+    ),
+    ("milena-client", "producer", &["builder"], "each client has a function for its builder"),
+    ("milena-client", "settings::key", &["settings::values"], "a key checks class names in its value"),
+    ("milena-client", "share_consumer", &["builder"], "each client has a function for its builder"),
+    ("milena-embedded", "builder", &["cluster_builder", "milena"], "a builder starts nodes and clusters"),
+    ("milena-embedded", "cluster_builder", &["cluster"], "a builder and what it builds"),
+    ("milena-embedded", "host", &["milena"], "the thread of a node and its handle"),
+    ("net", "client::api_connection", &["client::sasl"], "a connection authenticates itself"),
+    ("net", "client::connector", &["client::backoff_connector", "tls::client"], "the enum of all connectors"),
     (
         "net",
         "server::response_order",
         &["server::request_metrics"],
         "answers have the times of their requests",
     ),
+    ("node", "assembly", &["starting_node"], "a node starts as a starting node"),
+    (
+        "node",
+        "error",
+        &["directories", "monitoring", "security"],
+        "the node's error contains those of its parts",
+    ),
+    ("protocol", "tagged_fields", &["reader"], "tagged fields and their reader"),
+    ("quorum", "inspection", &["recovery"], "inspection and recovery share their steps"),
     (
         "quorum",
         "metadata_log",
@@ -99,19 +149,56 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
         "a log opens its appender and its reader",
     ),
     ("quorum", "observer", &["raft_driver"], "observers and voters have the same options"),
+    ("quorum", "observer::error", &["image_loading"], "the observer's error contains that of loading"),
     ("quorum", "recovery::rewrite", &["recovery::kept"], "a recovery writes what it keeps"),
+    ("raft", "replica::effect", &["replica::voter_changes"], "an effect reports a rejected change of voters"),
+    ("raft", "replica::leader", &["replica::voter_changes"], "a leader holds the voter that it adds"),
+    ("raft", "replica::replica_machine", &["replica::newcomer"], "a replica holds the state of its parts"),
+    ("record", "builder", &["control_batch"], "control batches are built with the builder"),
+    ("record", "records", &["batch", "compression"], "a batch iterates and inflates its records"),
+    (
+        "record-formats",
+        "input::reading",
+        &["input::lines", "input::objects", "input::rows"],
+        "parsers hand their records to the thread that runs them",
+    ),
+    ("remote-storage", "segments::parcels", &["segments::parcel_format"], "parcels and their format"),
+    (
+        "replication",
+        "producer_state::entry",
+        &["producer_state::prepare"],
+        "an entry fails with the error of an append",
+    ),
     (
         "security",
         "acl::patterns",
         &["acl::authorizer"],
         "patterns are matched for a client of the authorizer",
     ),
+    ("security", "sasl::oauthbearer", &["sasl::server"], "a mechanism returns the server's result"),
+    (
+        "security",
+        "sasl::scram::server",
+        &["sasl::password", "sasl::server"],
+        "a mechanism returns the server's result",
+    ),
+    ("share-coordinator", "request", &["shard"], "requests name the shard that handles them"),
     ("sim", "cluster::plan", &["cluster::machine"], "a plan says how machines end"),
     ("sim", "cluster::stream", &["cluster::network"], "a stream asks its network for delays"),
     ("sim", "invariants", &["history"], "the invariants of a history"),
     ("sim", "simulation", &["run", "wire"], "a simulation holds the counts and connections of its run"),
     ("sim", "trace", &["run"], "a trace ends with the report of its run"),
-    ("transaction-coordinator", "shard", &["due", "markers_written"], "a shard holds the state of its parts"),
+    ("storage", "files", &["open_files"], "files are opened through the table of open files"),
+    ("storage", "log", &["journal", "journal::member"], "a log holds its membership in a journal"),
+    ("transaction-coordinator", "due", &["request"], "due work ends in replies"),
+    (
+        "transaction-coordinator",
+        "shard",
+        &["due", "markers_written", "request"],
+        "a shard holds the state of its parts",
+    ),
+    ("transaction-coordinator", "transaction", &["end_transaction"], "a transaction holds its decision"),
+    ("web-console", "html::parts", &["html::table"], "parts and tables contain each other"),
 ];
 
 #[test]
@@ -143,14 +230,38 @@ fn imports_are_found_in_any_notation() {
         ("c", "mod inner;\nfn f() { inner::g() }"),
         ("c::inner", "use super::f;\nuse crate::a::A;"),
     ];
-    let sources = sources.map(|(module, source)| (module.to_owned(), source.to_owned()));
-    let imports = imports(&BTreeMap::from(sources));
+    let imports = imports_of(&sources);
     let of = |module: &str| imports[module].iter().map(String::as_str).collect::<Vec<_>>();
     assert_eq!(of("a"), ["b", "c::inner"]);
     assert_eq!(of("b"), ["c"]);
     assert_eq!(of("c"), [""; 0], "a module may import its children");
     assert_eq!(of("c::inner"), ["a"]);
     assert_eq!(circles(imports).into_keys().collect::<Vec<_>>(), ["a", "c::inner"]);
+}
+
+#[test]
+fn a_cycle_through_a_re_export_is_found() {
+    let imports = imports_of(&[
+        ("", "mod a;\nmod b;\npub use a::A;\npub use b::Inner as B;"),
+        ("a", "use crate::B;"),
+        ("b", "mod inner;\npub(super) use inner::Inner;"),
+        ("b::inner", "fn f(_: crate::A) {}"),
+    ]);
+    assert_eq!(circles(imports).into_keys().collect::<Vec<_>>(), ["a", "b::inner"]);
+}
+
+#[test]
+fn a_cycle_after_the_declaration_of_a_test_module_is_found() {
+    let imports = imports_of(&[
+        ("", "mod a;\nmod b;"),
+        ("a", "#[cfg(test)]\nmod a_test;\n\nuse crate::b::B;"),
+        ("b", "use crate::a::A;"),
+    ]);
+    assert_eq!(circles(imports).into_keys().collect::<Vec<_>>(), ["a", "b"]);
+}
+
+fn imports_of(sources: &[(&str, &str)]) -> Imports {
+    imports(&sources.iter().map(|(module, source)| ((*module).to_owned(), (*source).to_owned())).collect())
 }
 
 /// The modules of each crate with their sources, by the name of the crate.
@@ -176,16 +287,19 @@ fn imports(sources: &BTreeMap<String, String>) -> Imports {
         above.is_empty()
             || module.strip_prefix(above).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
     };
-    let of = |module: &String, source: &String| {
-        let named = paths(source).into_iter().filter_map(|path| named_module(sources, module, &path));
+    let modules: BTreeMap<_, _> = sources.iter().map(|(module, source)| (&**module, paths(source))).collect();
+    let of = |module: &str| {
+        let named = modules[module].iter().flat_map(|path| named_modules(&modules, module, &path.text));
         named.filter(|named| !is_above(named, module) && !is_above(module, named)).collect()
     };
-    sources.iter().map(|(module, source)| (module.clone(), of(module, source))).collect()
+    sources.keys().map(|module| (module.clone(), of(module))).collect()
 }
 
 /// The paths in a source without its tests: those of `use`, and those with which code names something directly.
-fn paths(source: &str) -> Vec<String> {
-    let tests = ["#[cfg(test)]\nmod ", "\n#[test]"].into_iter().filter_map(|tests| source.find(tests)).min();
+fn paths(source: &str) -> Vec<Path> {
+    let is_inline = |at: &usize| source[*at..].lines().nth(1).is_some_and(|line| !line.ends_with(';'));
+    let test_modules = source.match_indices("#[cfg(test)]\nmod ").map(|(at, _)| at).filter(is_inline);
+    let tests = test_modules.chain(source.find("\n#[test]")).min();
     let code = source[..tests.unwrap_or(source.len())].lines();
     // Each `use` begins a line.
     let code: String =
@@ -194,12 +308,13 @@ fn paths(source: &str) -> Vec<String> {
     let mut found = Vec::new();
     for statement in code.split(';') {
         let begins = |start: &str| statement.rfind(start).map(|at| at + start.len());
-        match ["\nuse ", "\npub use ", "\npub(crate) use "].into_iter().filter_map(begins).max() {
+        match ["\nuse ", "\npub use ", ") use "].into_iter().filter_map(begins).max() {
             Some(at) => expand("", &statement[at..], &mut found),
             None => {
                 let words =
                     statement.split(|letter: char| !letter.is_alphanumeric() && !"_:".contains(letter));
-                found.extend(words.filter(|word| word.contains("::")).map(str::to_owned));
+                let paths = words.filter(|word| word.contains("::"));
+                found.extend(paths.map(|text| Path { text: text.to_owned(), name: None }));
             }
         }
     }
@@ -207,7 +322,7 @@ fn paths(source: &str) -> Vec<String> {
 }
 
 /// The paths of a `use` with braces.
-fn expand(before: &str, tree: &str, found: &mut Vec<String>) {
+fn expand(before: &str, tree: &str, found: &mut Vec<Path>) {
     let (mut depth, mut start) = (0, 0);
     let mut parts = Vec::new();
     for (at, letter) in tree.char_indices() {
@@ -224,38 +339,40 @@ fn expand(before: &str, tree: &str, found: &mut Vec<String>) {
             Some((path, rest)) => {
                 expand(&format!("{before}{path}"), rest.trim_end().trim_end_matches('}'), found);
             }
-            None => found.push(format!("{before}{}", part.split(' ').next().unwrap_or_default())),
+            None => found.push(Path {
+                text: format!("{before}{}", part.split(' ').next().unwrap_or_default()),
+                name: part.rsplit([' ', ':']).next().map(str::to_owned),
+            }),
         }
     }
 }
 
-/// The module of this crate that `path` names in `module`, or from which it names something.
-fn named_module(sources: &BTreeMap<String, String>, module: &str, path: &str) -> Option<String> {
-    let mut steps = path.split("::").peekable();
+/// The module of this crate that `path` names in `module`, or from which it names something. If that module only re-exports
+/// the item, also the modules that it comes from.
+fn named_modules(modules: &BTreeMap<&str, Vec<Path>>, module: &str, path: &str) -> Vec<String> {
     let mut at: Vec<&str> = module.split("::").filter(|step| !step.is_empty()).collect();
-    match steps.peek()? {
-        &"crate" => at.clear(),
-        &"self" | &"super" => {}
-        // Another crate, unless it is a child.
-        child => {
-            let child = at.iter().chain([child]).copied().collect::<Vec<_>>().join("::");
-            sources.get(&child)?;
-        }
-    }
-    for step in steps {
+    let mut item = None;
+    for (index, step) in path.split("::").enumerate() {
         match step {
-            "crate" | "self" => {}
+            "crate" => at.clear(),
+            "self" => {}
             "super" => drop(at.pop()),
-            step => {
-                at.push(step);
-                if !sources.contains_key(at.join("::").as_str()) {
-                    at.pop();
-                    break;
-                }
+            child if modules.contains_key(&*[&at[..], &[child]].concat().join("::")) => at.push(child),
+            // Another crate.
+            _ if index == 0 => return Vec::new(),
+            _ => {
+                item = Some(step);
+                break;
             }
         }
     }
-    Some(at.join("::"))
+    let named = at.join("::");
+    let item = item.filter(|_| named != module);
+    let re_export =
+        item.and_then(|item| modules.get(&*named)?.iter().find(|it| it.name.as_deref() == Some(item)));
+    let mut found = re_export.map_or_else(Vec::new, |it| named_modules(modules, &named, &it.text));
+    found.push(named);
+    found
 }
 
 /// Only the modules in circles and between them, with their imports of each other.
