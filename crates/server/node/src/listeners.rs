@@ -38,20 +38,9 @@ pub(super) async fn bind(
     for listener in &config.listeners {
         let bound =
             binding::bind(&settings(config, security, &listener.name, &listener.host, listener.port)).await;
-        match bound {
-            Ok(sockets) if is_controllers(&listener.name) => controllers.extend(sockets),
-            Ok(sockets) => clients.extend(sockets),
-            // A broker that is the only controller needs no such listener, and properties files of earlier releases
-            // contain one that was never bound.
-            Err(error)
-                if is_controllers(&listener.name)
-                    && config.roles.broker
-                    && !config.has_other_controllers()
-                    && !known_port.is_some_and(|known| known.is_needed) =>
-            {
-                tell_unbound(&error);
-            }
-            Err(error) => return Err(error.into()),
+        match is_controllers(&listener.name) {
+            true => controllers.extend(bound.map_err(NodeError::of_controller_port)?),
+            false => clients.extend(bound?),
         }
     }
     let is_named = config.listeners.iter().any(|listener| is_controllers(&listener.name));
@@ -79,16 +68,12 @@ async fn bind_unnamed(
             Ok(bound) => return Ok(bound),
             Err(BindError::Taken { .. }) if port != 0 => {}
             Err(error) => {
-                tell_unbound(&error);
+                tracing::warn!(%error, "brokers on other nodes cannot reach the controller: it does not listen");
                 break;
             }
         }
     }
     Ok(Vec::new())
-}
-
-fn tell_unbound(error: &BindError) {
-    tracing::warn!(%error, "brokers on other nodes cannot reach the controller: it does not listen");
 }
 
 /// Ports for a new controller, the first of which is the same at each start: far from those that people choose, and below those that
@@ -349,11 +334,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_starts_without_the_controllers_port() {
+    async fn a_node_does_not_start_without_its_configured_controller_port() {
         let other = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a port is free");
         let port = other.local_addr().expect("it is bound").port();
         let config = config(&format!("PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:{port}"));
-        let bound = bind(&config, &Security::of(&config), None).await.expect("clients are served");
-        assert_eq!((bound.clients.len(), bound.controllers.len()), (1, 0));
+        let error = bind(&config, &Security::of(&config), None).await.map(drop).expect_err("it is taken");
+        assert_eq!(error.code(), "port-taken");
+        assert!(error.to_string().contains(&format!("127.0.0.1:{port}")), "{error}");
     }
 }
