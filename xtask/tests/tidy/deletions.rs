@@ -2,7 +2,7 @@
 
 use crate::tree;
 
-const FOLDER: &str = "crates/server/broker/src/";
+const FOLDERS: [&str; 2] = ["crates/server/broker/src/", "crates/server/backup-service/src/"];
 
 #[test]
 fn objects_are_deleted_in_one_file() {
@@ -12,12 +12,15 @@ fn objects_are_deleted_in_one_file() {
             .iter()
             .any(|call| code.contains(call))
     };
-    let mut files: Vec<_> =
-        tree::files().into_iter().filter(|path| path.starts_with(FOLDER)).filter(deletes).collect();
+    let is_checked = |path: &String| FOLDERS.iter().any(|folder| path.starts_with(folder));
+    let mut files: Vec<_> = tree::files().into_iter().filter(is_checked).filter(deletes).collect();
     files.sort();
-    // The second removes its own claim, and the answer to it.
+    // The first removes its own claim, and the answer to it.
     assert_eq!(
         files,
-        ["deletion.rs", "restore/adoption.rs"].map(|it| format!("{FOLDER}tiered_storage/{it}"))
+        [
+            "crates/server/backup-service/src/restore/adoption.rs",
+            "crates/server/broker/src/tiered_storage/deletion.rs"
+        ]
     );
 }

@@ -32,7 +32,7 @@ use crate::produce::ProduceService;
 use crate::replica_fetcher::ReplicaFetcherManager;
 use crate::replication_quotas::ReplicationQuotas;
 use crate::share_groups::{ShareGroups, ShareParts};
-use crate::tiered_storage::{LedgerTopic, TieredStorage};
+use crate::tiered_storage::{LedgerTopic, TierContext, TieredStorage};
 use crate::transaction_verification::TransactionVerifier;
 use crate::txn_markers::TransactionMarkers;
 use crate::{
@@ -134,7 +134,13 @@ impl Broker {
         let tiered_storage = parts.remote_storage.map(|store| {
             let ledger =
                 LedgerTopic::new(partitions.clone(), produce.clone(), peers.apart(), store.1.ledger_topic);
-            Arc::new(TieredStorage::new(store, ledger, &config, controller.clone(), ports.clone()))
+            Arc::new(TieredStorage::new(TierContext::new(
+                store,
+                ledger,
+                &config,
+                controller.clone(),
+                ports.clone(),
+            )))
         });
         let diskless = tiered_storage.clone().map(|tier| {
             let leaders = Leaders {

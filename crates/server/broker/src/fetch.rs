@@ -323,7 +323,7 @@ impl FetchService {
         io_mode: IoMode,
     ) -> FetchResult {
         match &self.tiered_storage {
-            Some(tier) => tier.read(partition, request, io_mode),
+            Some(tier) => tier.cold.read(partition, request, io_mode),
             None => partition.read(&request, io_mode),
         }
     }
@@ -350,7 +350,7 @@ impl FetchService {
             if let (Ok(PartitionRead { source: Source::Tier, .. }), Some(tier)) =
                 (result, &self.tiered_storage)
             {
-                tier.note_sent(&entry.partition, bytes);
+                tier.cold.note_sent(&entry.partition, bytes);
             }
             if let (Ok(read @ PartitionRead { is_awaited: true, .. }), Some(follower)) = (result, follower) {
                 entry.partition.note_told(follower, read.high_watermark);

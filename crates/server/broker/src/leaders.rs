@@ -26,7 +26,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The ways to leaders. Errors are texts: whatever has failed is tried again later.
 #[derive(Debug)]
-pub(crate) struct Leaders {
+pub struct Leaders {
     pub(crate) partitions: Arc<Partitions>,
     pub(crate) produce: Arc<ProduceService>,
     /// A write waits for replicas, and must not delay the calls of transactions.
@@ -76,7 +76,7 @@ impl<E: ToString> From<E> for WriteFailure {
 }
 
 /// `Ok` for the code of no error.
-pub(crate) fn checked(code: i16) -> Result<(), String> {
+pub fn checked(code: i16) -> Result<(), String> {
     match ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError) {
         ErrorCode::None => Ok(()),
         error => Err(error.to_string()),
@@ -84,7 +84,7 @@ pub(crate) fn checked(code: i16) -> Result<(), String> {
 }
 
 /// The only partition of a response.
-pub(crate) fn only<T>(partitions: impl IntoIterator<Item = T>) -> Result<T, String> {
+pub fn only<T>(partitions: impl IntoIterator<Item = T>) -> Result<T, String> {
     partitions.into_iter().next().ok_or_else(|| "an answer without the partition".to_owned())
 }
 
@@ -116,7 +116,7 @@ pub(crate) async fn produce(
 
 impl Leaders {
     /// Who leads a partition; `None` if nobody does.
-    pub(crate) fn node_of(&self, id: TopicIdPartition) -> Option<NodeId> {
+    pub fn node_of(&self, id: TopicIdPartition) -> Option<NodeId> {
         self.partitions.metadata().image().topics.by_id(id.topic_id)?.partition(id.partition)?.leader
     }
 
@@ -175,7 +175,7 @@ impl Leaders {
     }
 
     /// The high watermark, which is never below an earlier one (KIP-207), or the log start.
-    pub(crate) async fn offset(&self, id: TopicIdPartition, query: OffsetQuery) -> Result<Offset, String> {
+    pub async fn offset(&self, id: TopicIdPartition, query: OffsetQuery) -> Result<Offset, String> {
         match self.of(id)? {
             Leader::Here(partition) => {
                 let (isolation, from) = (Isolation::ReadUncommitted, ReadFrom::Leader);
@@ -192,7 +192,7 @@ impl Leaders {
     }
 
     /// Committed batches from an offset on; the last one may be incomplete.
-    pub(crate) async fn read(&self, id: TopicIdPartition, from: Offset) -> Result<Bytes, String> {
+    pub async fn read(&self, id: TopicIdPartition, from: Offset) -> Result<Bytes, String> {
         let node = match self.of(id)? {
             Leader::Other(node) => node,
             // Only a Fetch waits for records in remote storage.
@@ -213,7 +213,7 @@ impl Leaders {
     }
 
     /// What a replica, which need not lead, answers a consumer.
-    pub(crate) async fn fetch(
+    pub async fn fetch(
         &self,
         node: NodeId,
         id: TopicIdPartition,

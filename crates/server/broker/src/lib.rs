@@ -52,7 +52,7 @@ pub mod fetch_sessions;
 pub mod handover_driver;
 mod internal_topics;
 mod journal_queue;
-mod leaders;
+pub mod leaders;
 pub mod lifecycle;
 pub mod load_meter;
 pub mod log_cleaner;
@@ -100,9 +100,10 @@ pub use partitions::{
     Partitions,
 };
 pub use peers::Peers;
-pub use ports::BrokerIdentity;
+pub use ports::{BrokerIdentity, Ports};
 pub use producer_ids::{ProducerIds, ProducerIdsError};
 pub use purgatory::{Purgatory, TimedOut, Wait};
+pub use replayed::each_record;
 pub use settings::{
     AutomaticTopicSettings, BrokerSettings, CoordinatorSettings, JoinRetries, OffsetsTopicSettings,
     ShareCoordinatorSettings, TransactionsTopicSettings,

@@ -15,10 +15,12 @@ pub struct BrokerIdentity {
 
 /// Time, randomness, and threads for blocking work.
 #[derive(Clone, Debug)]
-pub(crate) struct Ports {
-    pub(crate) clock: Clock,
+pub struct Ports {
+    /// The wall clock.
+    pub clock: Clock,
     pub(crate) entropy: Entropy,
-    pub(crate) blocking: Blocking,
+    /// Runs work that may block.
+    pub blocking: Blocking,
     /// When the broker was assembled: uptime is counted from here.
     pub(crate) started_at: Instant,
 }
@@ -30,7 +32,7 @@ impl Ports {
     }
 
     /// A new random id.
-    pub(crate) fn new_id(&self) -> Uuid {
+    pub fn new_id(&self) -> Uuid {
         self.entropy.new_id()
     }
 }

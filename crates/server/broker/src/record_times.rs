@@ -24,7 +24,7 @@ impl Partition {
         let offsets = self.log().offsets();
         let from = offset.max(offsets.log_start);
         let written_ms = if from < offsets.local_start {
-            tier?.written_ms(self, from)?
+            tier?.cold.written_ms(self, from)?
         } else if from >= offsets.high_watermark {
             return None;
         } else {

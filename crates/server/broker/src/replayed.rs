@@ -54,7 +54,7 @@ pub(crate) async fn read_to_end(
 }
 
 /// Calls `apply` for the records of a batch from the offset `next` on, except for markers. Returns the new next offset.
-pub(crate) fn each_record(
+pub fn each_record(
     batch: &AnyBatch,
     next: Offset,
     apply: &mut dyn FnMut(&RecordView<'_>),

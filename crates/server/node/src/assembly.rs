@@ -178,11 +178,11 @@ impl Node {
         ));
         self.workers.spawn(directory_moves::run(broker.directory_moves().clone(), self.stop.subscribe()));
         self.tasks.spawn(load_meter::run(broker.load_meter().clone(), partitions.clone()));
-        if let Some(tier) = broker.tiered_storage() {
+        if let Some((tier, backup)) = broker.tiered_storage().zip(self.handlers.backup.clone()) {
             self.tasks.spawn(tiered_storage::run(tier.clone(), broker.topic_creation().clone()));
-            self.tasks.spawn(tiered_storage::run_reads(tier.clone()));
-            self.tasks.spawn(tiered_storage::run_backups(tier.clone(), broker.topic_creation().clone()));
-            tier.await_held_logs().await;
+            self.tasks.spawn(tiered_storage::run_reads(tier.cold.clone()));
+            self.tasks.spawn(backup_service::run(backup, broker.topic_creation().clone()));
+            tier.resumption.await_held_logs().await;
         }
         self.tasks.spawn(links::run(self.handlers.links.clone()));
         self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
@@ -233,8 +233,8 @@ impl Node {
     /// answers. If there is no other broker, only the last catalog is written before [`Node::stop`].
     #[io::boxed]
     pub async fn hand_over(&mut self) {
-        if let Some(tier) = self.handlers.broker.tiered_storage() {
-            tier.prepare_stop(self.handlers.broker.topic_creation()).await;
+        if let Some(backup) = &self.handlers.backup {
+            backup.backups.prepare_stop(self.handlers.broker.topic_creation()).await;
         }
         let image = self.handlers.broker.metadata().image();
         let is_other = |id| id != self.config.node_id;
@@ -269,8 +269,8 @@ impl Node {
         if let Some(diskless) = broker.diskless() {
             diskless.drain().await;
         }
-        let unsaved = match broker.tiered_storage() {
-            Some(tier) => tier.save_at_stop().await,
+        let unsaved = match &self.handlers.backup {
+            Some(backup) => backup.backups.save_at_stop().await,
             None => Vec::new(),
         };
         self.release_waits();

@@ -183,6 +183,9 @@ impl ServedNode {
             }
             let settings = node.broker().config().node();
             let peers = Arc::new(node.broker().peers().apart());
+            if let Some(backup) = &node.handlers().backup {
+                let _ = monitoring.sources.backups.set(backup.backups.clone());
+            }
             let _ = monitoring.sources.broker.set((node.broker().clone(), peers));
             let report = node.open(Shown { health: monitoring.health.clone(), progress }).await?;
             Ok::<_, NodeError>((node, settings, report))

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use backup_service::BackupService;
 use broker::lifecycle::{self, LifecycleError, Registration};
 use broker::{
     Broker, BrokerIdentity, BrokerParts, BrokerSettings, controller_registration_driver, progress_marks,
@@ -164,6 +165,7 @@ impl StartingNode {
         // The first clients must not be judged by older rules.
         security.apply(&metadata.images().borrow());
         let handlers = Handlers {
+            backup: broker.tiered_storage().map(|storage| Arc::new(BackupService::new(storage))),
             links: Arc::new(links::Links::new(
                 broker.clone(),
                 link_surroundings(&config.properties, &environment),

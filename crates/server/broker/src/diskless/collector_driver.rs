@@ -35,10 +35,10 @@ async fn collect(diskless: &Diskless) {
         let image = diskless.metadata().image();
         let is_in_use = image.features.level(metadata::DISKLESS_FEATURE) > 0;
         let is_due = diskless.is_collector(&image) && (is_in_use || Instant::now() >= next_look);
-        let Some(objects) = diskless.tier.shared_objects().ok().filter(|_| is_due) else { continue };
+        let Some(objects) = diskless.tier.shared.objects().ok().filter(|_| is_due) else { continue };
         let (floor, straggler) = floors.update(&image, &diskless.ask_replicas(&peers, &image).await);
         tracing::debug!(floor, ?straggler, "shared objects of earlier generations are deleted");
-        let deleted = diskless.tier.delete_shared_objects(&objects, floor, &mut tails).await;
+        let deleted = diskless.tier.deletions.delete_shared_objects(&objects, floor, &mut tails).await;
         match &deleted {
             Ok(false) if !is_in_use => next_look = Instant::now() + config.sweep_interval,
             Ok(_) => next_look = Instant::now(),

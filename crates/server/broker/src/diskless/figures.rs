@@ -81,7 +81,7 @@ impl Diskless {
     }
 
     pub(crate) fn figures(&self) -> Figures {
-        let requests = self.tier.shared_objects().map(|objects| objects.meter.requests()).unwrap_or_default();
+        let requests = self.tier.shared.objects().map(|objects| objects.meter.requests()).unwrap_or_default();
         let (collection, buffered_bytes_max) = (self.last_collection(), u64::from(self.room_bytes));
         let buffered_bytes = self.buffered_bytes() as u64;
         let uploads = self.uploads.lock();

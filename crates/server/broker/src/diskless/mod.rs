@@ -76,7 +76,8 @@ pub async fn run(diskless: Arc<Diskless>, sequencer: Arc<dyn Sequencer>) {
     metadata.until(|| metadata.image().features.level(TIERING_FEATURE) > 0).await;
     let arrived = diskless.arrived.lock().take().expect("the task is started once");
     let entry = entry_driver::run(diskless.clone(), arrived, sequencer);
-    join3(entry, collector_driver::run(&diskless), tiered_storage::run_fills(diskless.tier.clone())).await;
+    join3(entry, collector_driver::run(&diskless), tiered_storage::run_fills(diskless.tier.shared.clone()))
+        .await;
 }
 
 impl Diskless {

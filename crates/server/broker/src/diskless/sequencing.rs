@@ -68,7 +68,7 @@ impl Diskless {
 
     /// Fills the pointers that a request has appended from `offset` on, while their object is still in memory somewhere.
     pub fn fill_ahead(&self, partition: types::TopicIdPartition, offset: types::Offset) {
-        self.tier.fill_ahead(partition, offset);
+        self.tier.shared.fill_ahead(partition, offset);
     }
 
     /// After an error, any of the batches may be appended.

@@ -83,7 +83,7 @@ impl Diskless {
                 }
                 .to_batch(header)
             };
-            self.tier.hold(object, packed.content);
+            self.tier.shared.hold(object, packed.content);
             headers.iter().zip(packed.positions).map(pointer).collect()
         }));
         // A put that is dropped can leave an unfinished file in a directory.
@@ -103,8 +103,8 @@ impl Diskless {
         failure: &mut TierError,
     ) -> Result<(ObjectId, PackedObject), TierError> {
         // The ledger is created within a second of the first tiered topic.
-        self.metadata().until(|| self.tier.shared_objects().is_ok()).await;
-        let (objects, first) = (self.tier.shared_objects()?, self.next_id());
+        self.metadata().until(|| self.tier.shared.objects().is_ok()).await;
+        let (objects, first) = (self.tier.shared.objects()?, self.next_id());
         let packer = objects.clone();
         let packed = self.ports.blocking.run(move || packer.pack(first, &batches)).await?;
         let put = |id| self.put(objects.clone(), id, packed.content.clone());
@@ -152,7 +152,7 @@ impl Diskless {
         loop {
             sleep(PROBE_PAUSE).await;
             let probe = async {
-                Ok(self.tier.shared_objects()?.put(self.next_id(), Bytes::from_static(b"probe")).await?)
+                Ok(self.tier.shared.objects()?.put(self.next_id(), Bytes::from_static(b"probe")).await?)
             };
             let outage = timeout(UPLOAD_TIMEOUT / 2, probe).await.unwrap_or(Err(TierError::TimedOut)).err();
             self.uploads.lock().outage.clone_from(&outage);

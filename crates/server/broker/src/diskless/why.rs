@@ -86,7 +86,7 @@ impl Diskless {
         let (log, mut waits) = (partition.log(), Vec::new());
         if mode.may_have_pointers() {
             waits = partition.tier().activity.lock().waits();
-            let batches = self.tier.pending_fills(partition.id());
+            let batches = self.tier.shared.pending_fills(partition.id());
             waits.extend((batches > 0).then_some(DisklessWait::Filling { batches }));
         }
         let pointers = log.pointers_start().filter(|_| mode.is_switching());

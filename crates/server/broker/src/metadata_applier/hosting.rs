@@ -86,7 +86,8 @@ pub(super) fn serve(
     let id = TopicIdPartition { topic_id: topic.id, partition: index };
     let name = TopicPartition { topic: topic.name.clone(), partition: index };
     let partition = Partition::new(broker.partitions().context().clone(), id, name, log);
-    let is_held = broker.tiered_storage().is_some_and(|tier| tier.guard_opened(metadata, &partition, image));
+    let is_held =
+        broker.tiered_storage().is_some_and(|tier| tier.resumption.guard_opened(metadata, &partition, image));
     let progress = partition.apply_leadership(change(metadata, topic, image));
     follow(broker, partition.clone(), image, progress).notify(broker);
     broker.directory_assignments().note(broker.partitions(), &partition, image);

@@ -37,8 +37,8 @@ const SUMS: [&Metric; 10] = [
     &tiering::DOWNLOADED_BYTES,
 ];
 
-pub(super) fn write(tier: &TieredStorage, partitions: &Partitions, content: PageContent, page: &mut Page) {
-    for (topic, counts) in tier.counts().by_topic() {
+pub(super) fn write(storage: &TieredStorage, partitions: &Partitions, content: PageContent, page: &mut Page) {
+    for (topic, counts) in storage.tier.counts.by_topic() {
         COUNTERS.iter().for_each(|(counted, metric)| page.add(metric, &[&topic], counts[*counted as usize]));
     }
     let all = partitions.all();
@@ -67,20 +67,9 @@ pub(super) fn write(tier: &TieredStorage, partitions: &Partitions, content: Page
     for (topic, sums) in sums {
         SUMS.iter().zip(sums).for_each(|(metric, sum)| page.add(metric, &[topic], sum));
     }
-    let (waiting_reads, cache_bytes) = tier.downloads();
+    let (waiting_reads, cache_bytes) = storage.cold.downloads();
     page.add(&tiering::WAITING_READS, &[], waiting_reads);
     page.add(&tiering::CACHE_BYTES, &[], cache_bytes);
-    write_backup(tier, page);
-}
-
-fn write_backup(tier: &TieredStorage, page: &mut Page) {
-    let (status, seconds) = (tier.backup_status(), |ms: i64| ms as f64 / 1000.0);
-    let unsaved_ms = tier.saved_partitions().iter().map(|it| it.unsaved_ms).fold(0, i64::max);
-    page.add(&tiering::UNSAVED_AGE, &[], seconds(unsaved_ms));
-    if status.catalog_age_ms >= 0 {
-        page.add(&tiering::CATALOG_AGE, &[], seconds(status.catalog_age_ms));
-    }
-    page.add(&tiering::BACKUP_FAULTS, &[], status.faults.len());
 }
 
 fn write_shares(partition: &Partition, summary: &TierSummary, page: &mut Page) {

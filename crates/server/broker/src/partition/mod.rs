@@ -276,6 +276,11 @@ impl Partition {
         self.checked_leadership(known).map(drop)
     }
 
+    /// The leader; −1 if there is none.
+    pub fn leader(&self) -> NodeId {
+        self.leadership().leader()
+    }
+
     /// The epoch in which this broker leads; `None` while it does not.
     pub fn led_epoch(&self) -> Option<LeaderEpoch> {
         let current = self.leadership();

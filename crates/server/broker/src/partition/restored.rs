@@ -9,7 +9,7 @@ use super::{FollowError, Partition};
 
 impl Partition {
     /// Empties the log, and lets it go on at `start`. The topic must be closed in `epoch`.
-    pub(crate) fn start_restored(
+    pub fn start_restored(
         &self,
         epoch: LeaderEpoch,
         start: &TierStart,
@@ -21,7 +21,7 @@ impl Partition {
     }
 
     /// Appends the batches that the log lacks, durably. The topic must be closed in `epoch`.
-    pub(crate) fn append_restored(
+    pub fn append_restored(
         &self,
         epoch: LeaderEpoch,
         batches: &Bytes,

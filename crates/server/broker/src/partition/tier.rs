@@ -146,8 +146,13 @@ impl Partition {
     }
 
     /// `None` unless this broker leads it, and has read the ledger.
-    pub(crate) fn tier_summary(&self) -> Option<TierSummary> {
+    pub fn tier_summary(&self) -> Option<TierSummary> {
         self.known_tier()?.lock().summary.clone().filter(|_| self.led_epoch().is_some())
+    }
+
+    /// The first offset that is neither copied nor deleted.
+    pub fn copied_end(&self) -> Offset {
+        self.log().offsets().local_start.max(self.log().tiered_end().unwrap_or_default())
     }
 
     /// What waits for remote storage, and what is wrong there.

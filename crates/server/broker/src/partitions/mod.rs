@@ -185,7 +185,8 @@ impl Partitions {
         self.blocking
     }
 
-    pub(crate) fn clock(&self) -> &Clock {
+    /// The wall clock.
+    pub fn clock(&self) -> &Clock {
         &self.clock
     }
 

@@ -42,7 +42,7 @@ pub(super) async fn run(
             let (tier, inbox) =
                 (tiered_storage.clone().expect("a tiered log has remote storage"), inbox.clone());
             searches.spawn(async move {
-                let found = tier.find_start(&partition, id.leader, leader_epoch).await;
+                let found = tier.cold.find_start(&partition, id.leader, leader_epoch).await;
                 inbox.put_start((partition.id(), leader_epoch, found));
             });
         }

@@ -144,7 +144,7 @@ impl ShareGroups {
     pub(super) fn note_sent(&self, read: &ShareRead) {
         read.partition.traffic().note_sent(read.records.length, false);
         if let Some(tier) = self.parts.fetch.tiered_storage().filter(|_| read.source == Source::Tier) {
-            tier.note_sent(&read.partition, read.records.length);
+            tier.cold.note_sent(&read.partition, read.records.length);
         }
     }
 

@@ -106,14 +106,14 @@ impl ShareGroups {
         };
         let end = find(OffsetQuery::Latest).await?;
         if let Some(tier) = self.parts.fetch.tiered_storage() {
-            tier.fill_for_search(&partition, OffsetQuery::AtOrAfter(timestamp_ms)).await;
+            tier.shared.fill_for_search(&partition, OffsetQuery::AtOrAfter(timestamp_ms)).await;
         }
         let local = find(OffsetQuery::AtOrAfter(timestamp_ms)).await?;
         let offsets = partition.log().offsets();
         let remote =
             match self.parts.fetch.tiered_storage().filter(|_| offsets.log_start < offsets.local_start) {
                 Some(tier) => {
-                    tier.find_by_time(vec![(partition.clone(), timestamp_ms)], None).await.pop()?.ok()?
+                    tier.cold.find_by_time(vec![(partition.clone(), timestamp_ms)], None).await.pop()?.ok()?
                 }
                 None => None,
             };

@@ -27,29 +27,29 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         let _turn = self.cleaner_turn.lock().await;
         // A former leader must not go on: its second cleaning could remove a tombstone whose key the new leader has kept.
-        if !self.partitions.metadata().catch_up(&self.controller).await
+        if !self.tier.partitions.metadata().catch_up(&self.tier.controller).await
             || partition.led_epoch() != Some(epoch)
         {
             return Ok(());
         }
-        let shard = self.ledger.current(partition.id()).await?;
+        let shard = self.tier.ledger.current(partition.id()).await?;
         let abandon = |segment| {
             Event::Changed(Change {
                 remark: Some(Remark::OnlyIfUnfinished),
-                ..self.change(segment, SegmentState::DeleteStarted)
+                ..self.tier.change(segment, SegmentState::DeleteStarted)
             })
         };
         let abandoned: Vec<_> =
             unfinished_cleanings(shard.state().ledger.tier(&partition.id()), epoch).cloned().collect();
-        self.ledger.write(&shard, abandoned.iter().map(abandon).collect()).await?;
+        self.tier.ledger.write(&shard, abandoned.iter().map(abandon).collect()).await?;
 
         let Some((plan, mut cleaning)) = self.plan_cleaning(partition, &shard) else { return Ok(()) };
         for (from, span) in plan.sources.iter().filter(|(_, span)| span.end > plan.first_dirty) {
             let dirty = (plan.first_dirty.max(*from), span.clone());
-            cleaning.expect_aborted(&self.aborted_in(partition, span).await?, dirty.0);
+            cleaning.expect_aborted(&self.cold.aborted_in(partition, span).await?, dirty.0);
             let has_room;
             (cleaning, has_room) =
-                self.each_window(partition, &dirty, cleaning, TierCleaning::read_keys).await?;
+                self.cold.each_window(partition, &dirty, cleaning, TierCleaning::read_keys).await?;
             if !has_room {
                 break;
             }
@@ -62,13 +62,13 @@ impl TieredStorage {
             };
             cleaning = going_on;
         }
-        self.counts.add(&partition.name().topic, Counted::Cleanings, 1);
+        self.tier.counts.add(&partition.name().topic, Counted::Cleanings, 1);
         tracing::info!(partition = %partition.name(), first_dirty = %cleaned.first_dirty, "remote segments compacted");
         Ok(())
     }
 
     fn plan_cleaning(&self, partition: &Partition, shard: &Shard) -> Option<(CleaningPlan, TierCleaning)> {
-        let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
+        let (log, now_ms) = (partition.log(), self.tier.ports.clock.now_ms());
         let (offsets, epochs, config) = (log.offsets(), log.leader_epochs(), log.config());
         let plan = {
             let state = Some(shard.state()).filter(|state| !state.has_unknown())?;
@@ -80,7 +80,7 @@ impl TieredStorage {
             lineage.cleaning(offsets.log_start..offsets.last_stable, &config, now_ms)?
         };
         let mut settings = CleanerSettings::default();
-        if let Some(node) = &*self.config.1.borrow() {
+        if let Some(node) = &*self.tier.node_config() {
             settings.map_bytes_max = usize::try_from(node.log_cleaner.dedupe_buffer_size).unwrap_or(0);
             settings.map_load_factor = node.log_cleaner.io_buffer_load_factor;
         }
@@ -108,27 +108,29 @@ impl TieredStorage {
             max_timestamp_ms: last.segment.max_timestamp_ms,
         };
         let mut work = self
+            .tier
             .ports
             .blocking
             .run(move || cleaning.begin_segment(replaced).map(|segment| (cleaning, segment)))
             .await?;
         for source @ (from, span) in group {
-            work.0.expect_aborted(&self.aborted_in(partition, span).await?, *from);
+            work.0.expect_aborted(&self.cold.aborted_in(partition, span).await?, *from);
             (work, _) = self
+                .cold
                 .each_window(partition, source, work, |(cleaning, segment), window, offsets| {
                     cleaning.copy(segment, window, offsets).map(|()| true)
                 })
                 .await?;
         }
         let verified = |content: &[u8]| decode_producer_snapshot(content).map(|_| content.to_vec());
-        let producers = self.index(partition, &last.segment, Index::Producers, verified).await?;
+        let producers = self.cold.index(partition, &last.segment, Index::Producers, verified).await?;
         let (cleaning, segment) = work;
         let (copy, cleaning) =
-            self.ports.blocking.run(move || (cleaning.end_segment(segment, producers), cleaning)).await;
+            self.tier.ports.blocking.run(move || (cleaning.end_segment(segment, producers), cleaning)).await;
         let copy = SegmentCopy { epochs: CleaningPlan::epochs_of(group), ..copy? };
         let _permit = self
             .copies
-            .acquire_permit(self.config().copies_max, bytes.min(self.segments.settings().part_bytes))
+            .acquire_permit(self.config().copies_max, bytes.min(self.tier.segments.settings().part_bytes))
             .await;
         let may_go_on = || may_copy(partition, cleaned.leader_epoch) && cleaning.is_up_to_date();
         let is_finished =

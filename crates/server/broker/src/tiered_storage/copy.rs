@@ -8,11 +8,11 @@ use io::FileRegion;
 use remote_storage::{Cause, Index, NewSegment};
 use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
 use tiering::{Change, Cleaned, Event, RemoteSegment, SegmentId, SegmentState};
-use types::LeaderEpoch;
+use types::{LeaderEpoch, Offset, TopicIdPartition};
 
 use super::inspection::{is_due, update_tiered_end};
 use super::ledger_topic::Shard;
-use super::{Counted, TieredStorage};
+use super::{Counted, Failed, TieredStorage};
 use crate::partition::{Partition, TierError};
 
 /// A reader of a local segment's batches. The region shrinks to the bytes that are not read yet.
@@ -34,6 +34,29 @@ pub(super) fn may_copy(partition: &Partition, epoch: LeaderEpoch) -> bool {
 }
 
 impl TieredStorage {
+    /// Has the records of a tiered partition below `end` copied in the next round. Closes the active segment for that.
+    pub async fn copy_soon(&self, partition: &Partition, end: Offset) -> Result<(), Failed> {
+        let id = partition.id();
+        let Some(log) = Some(partition.log().clone()).filter(|it| it.is_tiered()) else { return Ok(()) };
+        let (end, now_ms) = (end.min(log.log_end_offset()), self.tier.ports.clock.now_ms());
+        if self.wanted_copies.lock().get(&id).is_none_or(|rolled| *rolled < end) {
+            self.tier.ports.blocking.run(move || log.roll(now_ms)).await?;
+            self.wanted_copies.lock().insert(id, end);
+        }
+        self.tier.hurry();
+        Ok(())
+    }
+
+    /// Cancels [`Self::copy_soon`] for all partitions but those to `keep`.
+    pub fn retain_wanted_copies(&self, keep: impl Fn(&TopicIdPartition) -> bool) {
+        self.wanted_copies.lock().retain(|id, _| keep(id));
+    }
+
+    /// Whether the next segment is copied regardless of `remote.copy.lag.ms` and `remote.copy.lag.bytes`.
+    pub(super) fn is_copy_wanted(&self, partition: &Partition) -> bool {
+        self.wanted_copies.lock().get(&partition.id()).is_some_and(|end| *end > partition.copied_end())
+    }
+
     /// Copies all segments that are due. Stops at the first failure, or when this broker no longer leads the partition in `epoch`.
     pub(super) async fn copy_due(
         &self,
@@ -42,11 +65,11 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         let mut last: Option<ClosedSegment> = None;
         loop {
-            let shard = self.ledger.current(partition.id()).await?;
+            let shard = self.tier.ledger.current(partition.id()).await?;
             let inspected = partition.clone();
             let read = shard.clone();
-            let now_ms = self.ports.clock.now_ms();
-            let next = self.ports.blocking.run(move || {
+            let now_ms = self.tier.ports.clock.now_ms();
+            let next = self.tier.ports.blocking.run(move || {
                 update_tiered_end(&inspected, &read, now_ms);
                 inspected.log().segments_to_copy()
             });
@@ -82,7 +105,7 @@ impl TieredStorage {
         self.copies.backoff.wait(partition.id(), config.backoff_max).await;
         let _permit = self
             .copies
-            .acquire_permit(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
+            .acquire_permit(config.copies_max, closed.bytes.min(self.tier.segments.settings().part_bytes))
             .await;
         let outcome = self.copy(partition, epoch, shard, closed).await;
         if !may_copy(partition, epoch) {
@@ -90,7 +113,7 @@ impl TieredStorage {
             return Ok(());
         }
         self.copies.backoff.note(partition.id(), outcome.as_ref().err(), config.backoff, config.backoff_max);
-        self.counts.add(&partition.name().topic, Counted::FailedCopies, outcome.is_err().into());
+        self.tier.counts.add(&partition.name().topic, Counted::FailedCopies, outcome.is_err().into());
         outcome
     }
 
@@ -101,9 +124,9 @@ impl TieredStorage {
         shard: &Arc<Shard>,
         closed: ClosedSegment,
     ) -> Result<(), TierError> {
-        self.fill_offsets(partition, closed.start..closed.end).await?;
+        self.shared.fill_offsets(partition, closed.start..closed.end).await?;
         let log = partition.log().clone();
-        let copy = self.ports.blocking.run(move || log.segment_copy(closed)).await?;
+        let copy = self.tier.ports.blocking.run(move || log.segment_copy(closed)).await?;
         let Some(copy) = copy.filter(|_| may_copy(partition, epoch)) else { return Ok(()) };
         self.upload(partition, shard, copy, None, &|| may_copy(partition, epoch)).await.map(drop)
     }
@@ -117,11 +140,11 @@ impl TieredStorage {
         cleaned: Option<Cleaned>,
         may_copy: &(dyn Fn() -> bool + Sync),
     ) -> Result<bool, TierError> {
-        self.check_not_replaced().await?;
+        self.ownership.check_not_replaced().await?;
         let topic = &partition.name().topic;
         let SegmentCopy { offsets, max_timestamp_ms, batches, is_compressed, epochs, indexes } = copy;
         let segment = Arc::new(RemoteSegment {
-            id: SegmentId { topic: topic.clone(), partition: partition.id(), id: self.ports.new_id() },
+            id: SegmentId { topic: topic.clone(), partition: partition.id(), id: self.tier.ports.new_id() },
             start: offsets.start,
             end: offsets.end,
             cleaned,
@@ -129,21 +152,22 @@ impl TieredStorage {
             max_timestamp_ms,
             epochs,
             has_no_aborts: indexes.transactions.is_none(),
-            broker: self.partitions.metadata().node_id(),
-            started_ms: self.ports.clock.now_ms(),
+            broker: self.tier.partitions.metadata().node_id(),
+            started_ms: self.tier.ports.clock.now_ms(),
         });
-        self.counts.add(topic, Counted::Copies, 1);
-        self.ledger.write(shard, vec![Event::Started(RemoteSegment::clone(&segment))]).await?;
+        self.tier.counts.add(topic, Counted::Copies, 1);
+        self.tier.ledger.write(shard, vec![Event::Started(RemoteSegment::clone(&segment))]).await?;
         let check_may_copy =
             || may_copy().then_some(()).ok_or_else(|| Cause::Other.because("it was given up"));
-        let rate = || self.config().copy_rate.min(self.segments.settings().upload_rate.unwrap_or(u64::MAX));
+        let rate =
+            || self.config().copy_rate.min(self.tier.segments.settings().upload_rate.unwrap_or(u64::MAX));
         let admit = |bytes: usize| async move {
             self.copies.throttle(bytes as u64, rate).await;
             check_may_copy()
         };
         let new =
             NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
-        let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
+        let copied = self.tier.segments.copy(&segment, new, &partition.tier().meter, admit).await;
         // If this broker may no longer copy the partition (`may_copy`), even a successful upload is marked for deletion, not as finished.
         // The reason is a change of leader: the next leader may already have copied the same records, in a segment with different start and
         // end offsets. When two copies overlap, Apache Kafka's brokers read only the one that has finished last. So finishing this copy
@@ -156,17 +180,19 @@ impl TieredStorage {
                 ),
                 Err(_) => (SegmentState::DeleteStarted, None),
             };
-        let change = Change { custom_metadata, ..self.change(&segment, state) };
-        let written = self.ledger.write(shard, vec![Event::Changed(change)]).await;
+        let change = Change { custom_metadata, ..self.tier.change(&segment, state) };
+        let written = self.tier.ledger.write(shard, vec![Event::Changed(change)]).await;
         let listed = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).map(|entry| entry.state);
         if listed.is_none() {
             // The segment was deleted from the ledger during the upload. That deletion has missed any objects that were written after it,
             // so the objects are deleted here.
-            self.delete_segments(std::slice::from_ref(&segment), &[], &partition.tier().meter).await?;
+            self.deletions
+                .delete_segments(std::slice::from_ref(&segment), &[], &partition.tier().meter)
+                .await?;
         }
         copied?;
         written?;
-        self.counts.add(
+        self.tier.counts.add(
             topic,
             Counted::CopiedBytes,
             if state == SegmentState::CopyFinished { segment.bytes } else { 0 },
@@ -175,7 +201,8 @@ impl TieredStorage {
     }
 }
 
-pub(super) fn by_kind(
+/// The indexes of a segment, as the store takes them.
+pub fn by_kind(
     SegmentIndexes { offsets, times, producers, epochs, transactions }: SegmentIndexes,
 ) -> BTreeMap<Index, Vec<u8>> {
     let always = [

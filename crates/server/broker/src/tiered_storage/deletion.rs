@@ -6,16 +6,22 @@ use backup::{Candidate, Ground, Standing};
 use remote_storage::{Cause, Meter, ParcelId, SharedObjects, StoreError};
 use tiering::RemoteSegment;
 
-use super::TieredStorage;
-use super::backups::Failed;
 use super::owner::FORGETFUL;
 use super::tail_pointers::TailPointers;
+use super::{Failed, Ownership, TierContext};
 use crate::partition::TierError;
 
 /// The owner marker is looked at again after so many objects.
 const PARCELS_AT_ONCE: usize = 500;
 
-impl TieredStorage {
+/// Deletes objects in the store.
+#[derive(Debug)]
+pub struct Deletions {
+    pub(super) tier: Arc<TierContext>,
+    pub(super) ownership: Arc<Ownership>,
+}
+
+impl Deletions {
     /// Deletes the objects of those `segments` of one partition whose deletion the ledger records, and the open uploads of `unfinished`.
     #[io::boxed]
     pub(super) async fn delete_segments(
@@ -27,7 +33,7 @@ impl TieredStorage {
         let (mut doomed, mut last_ground) = (Vec::new(), None);
         let mut is_replaced = false;
         for segment in segments {
-            let shard = self.ledger.shard(segment.id.partition)?;
+            let shard = self.tier.ledger.shard(segment.id.partition)?;
             let state = shard.state();
             let candidate =
                 Candidate::Segment { id: segment.id.id, tier: state.ledger.tier(&segment.id.partition) };
@@ -41,13 +47,13 @@ impl TieredStorage {
         let Some(ground) = last_ground else { return Ok(()) };
         if is_replaced {
             // A snapshot whose ledger lacks the replacement must not pass for the owner. A store that is full takes no stamp.
-            _ = self.stamp().await;
+            _ = self.ownership.stamp().await;
         }
         self.check_ground(ground).await?;
         for segment in unfinished {
-            self.segments.abort_uploads(segment, meter).await?;
+            self.tier.segments.abort_uploads(segment, meter).await?;
         }
-        Ok(self.segments.delete(&doomed).await?)
+        Ok(self.tier.segments.delete(&doomed).await?)
     }
 
     /// Deletes the shared objects of the generations below `floor` that no tail needs. Returns whether any others are left.
@@ -64,7 +70,8 @@ impl TieredStorage {
         loop {
             let (listed, next) = objects.list(after).await.map_err(|error| error.to_string())?;
             if pointed_to.is_none() && listed.iter().any(|(generation, _)| *generation < floor) {
-                pointed_to = Some(tails.grounds_below(self, floor).await.map_err(|Failed(reason)| reason)?);
+                pointed_to =
+                    Some(tails.grounds_below(&self.tier, floor).await.map_err(|Failed(reason)| reason)?);
             }
             let mut doomed = Vec::new();
             let mut last_ground = None;
@@ -91,27 +98,27 @@ impl TieredStorage {
 
     /// Deletes catalogs, tails or packs.
     #[io::boxed]
-    pub(super) async fn delete_parcels(&self, ids: &[ParcelId], ground: Ground) -> Result<(), StoreError> {
+    pub async fn delete_parcels(&self, ids: &[ParcelId], ground: Ground) -> Result<(), StoreError> {
         for some in ids.chunks(PARCELS_AT_ONCE) {
             self.check_ground(ground).await?;
             tracing::debug!(first = %some[0], objects = some.len(), ?ground, "objects are deleted");
-            self.segments.delete_parcels(some).await?;
+            self.tier.segments.delete_parcels(some).await?;
         }
         Ok(())
     }
 
     /// Fails unless this cluster was the owner at its last look. An outage of the store does not delay the records of deletions.
     #[io::boxed]
-    pub(super) async fn check_may_record_deletions(&self) -> Result<(), StoreError> {
+    pub async fn check_may_record_deletions(&self) -> Result<(), StoreError> {
         let standing = match self.ownership.known() {
             Some(standing) => standing,
-            None => self.check_owner().await?,
+            None => self.ownership.check_owner().await?,
         };
         if standing == Standing::Owner { Ok(()) } else { Err(refusal(standing)) }
     }
 
     async fn check_ground(&self, ground: Ground) -> Result<(), StoreError> {
-        let standing = self.check_owner().await?;
+        let standing = self.ownership.check_owner().await?;
         if ground.holds_for(standing) { Ok(()) } else { Err(refusal(standing)) }
     }
 }

@@ -82,7 +82,7 @@ impl TieredStorage {
         shard: &Shard,
     ) -> Result<DueWork, TierError> {
         let log = partition.log();
-        let now_ms = self.ports.clock.now_ms();
+        let now_ms = self.tier.ports.clock.now_ms();
         let config = log.config();
         let offsets = log.offsets();
         let epochs = log.leader_epochs();
@@ -119,7 +119,7 @@ impl TieredStorage {
             {
                 return Ok(DueWork::default());
             }
-            self.partitions.listeners().delayed_fetches().touch(&partition.id());
+            self.tier.partitions.listeners().delayed_fetches().touch(&partition.id());
         }
         let closed = if config.remote_log_copy_disable { Vec::new() } else { log.segments_to_copy()? };
         let copies = closed.first().is_some_and(|first| is_due(log, first, now_ms));
@@ -158,7 +158,7 @@ impl TieredStorage {
             let log = partition.log();
             let retention = partition.log().config().retention();
             let is_old = retention.ms >= 0
-                && self.ports.clock.now_ms().saturating_sub(first.max_timestamp_ms) > retention.ms;
+                && self.tier.ports.clock.now_ms().saturating_sub(first.max_timestamp_ms) > retention.ms;
             if is_old || u64::try_from(retention.bytes).is_ok_and(|bytes_max| first.newer_bytes >= bytes_max)
             {
                 waits.push(TierWait::OutlivesRetention { bytes });

@@ -21,7 +21,7 @@ impl TieredStorage {
     /// Does nothing unless this broker leads the shard, and most of its records are outdated.
     pub(super) async fn trim_ledger(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
         let Some((epoch, partition)) =
-            self.partitions.get(&shard.id).and_then(|it| Some((it.led_epoch()?, it)))
+            self.tier.partitions.get(&shard.id).and_then(|it| Some((it.led_epoch()?, it)))
         else {
             return Ok(());
         };
@@ -34,12 +34,12 @@ impl TieredStorage {
         for some in segments.chunks(SEGMENTS_PER_BATCH) {
             self.restate(&partition, shard, some).await?;
         }
-        let (partitions, now_ms) = (self.partitions.clone(), self.ports.clock.now_ms());
+        let (partitions, now_ms) = (self.tier.partitions.clone(), self.tier.ports.clock.now_ms());
         let node = partitions.metadata().node_id();
         let stamps: Vec<_> = shard.state().stamps.iter().rev().take(RESTATED_STAMPS).rev().copied().collect();
         let mut events: Vec<_> = stamps.into_iter().map(|id| Event::stamp(id, node, now_ms)).collect();
         events.push(Event::complete_from(from, node, now_ms));
-        self.ledger.write(shard, events).await?;
+        self.tier.ledger.write(shard, events).await?;
         let delete = move || {
             partition.expire_below(epoch, from).map_err(|error| TierError::Disk(error.to_string()))?;
             // The next deletion frees this segment.
@@ -49,7 +49,7 @@ impl TieredStorage {
                 .checkpoint_deletions(&[partition.name().clone()])
                 .map_err(|error| TierError::Disk(error.to_string()))
         };
-        self.ports.blocking.run(delete).await
+        self.tier.ports.blocking.run(delete).await
     }
 
     async fn restate(
@@ -59,14 +59,15 @@ impl TieredStorage {
         segments: &[(TopicIdPartition, Uuid)],
     ) -> Result<(), TierError> {
         for _ in 0..ATTEMPTS {
-            self.ledger.read_to_end(shard).await?;
+            self.tier.ledger.read_to_end(shard).await?;
             let (offset, events): (_, Vec<_>) = {
                 let state = Some(shard.state()).filter(|state| !state.has_unknown());
                 let state = state.ok_or_else(|| shard.failed("it is incomplete".to_owned()))?;
                 (state.next, segments.iter().flat_map(|id| state.ledger.restatement(*id)).collect())
             };
-            let Some(batch) = self.ledger.batch(shard, &events)? else { return Ok(()) };
+            let Some(batch) = self.tier.ledger.batch(shard, &events)? else { return Ok(()) };
             if self
+                .tier
                 .ledger
                 .leaders
                 .append_at(partition, offset, batch)

@@ -26,24 +26,27 @@ pub(super) const STAMPS_MAX: usize = 64;
 
 /// Reads and writes `__remote_log_metadata`, and keeps a [`Shard`] for each partition of that topic.
 #[derive(Debug)]
-pub(crate) struct LedgerTopic {
-    pub(super) leaders: Leaders,
+pub struct LedgerTopic {
+    /// Reaches the leaders of partitions.
+    pub leaders: Leaders,
     config: LedgerTopicConfig,
     shards: Mutex<Arc<[Arc<Shard>]>>,
 }
 
 /// One partition of `__remote_log_metadata`.
 #[derive(Debug)]
-pub(super) struct Shard {
+pub struct Shard {
     pub(super) id: TopicIdPartition,
     /// Held while the shard is read to its end, so that only one task reads at a time.
     reading: tokio::sync::Mutex<()>,
     state: RwLock<ShardState>,
 }
 
+/// The records of a shard that have been read.
 #[derive(Debug, Default)]
-pub(super) struct ShardState {
-    pub(super) ledger: Ledger,
+pub struct ShardState {
+    /// The segments that the shard lists.
+    pub ledger: Ledger,
     /// Whether the shard has been read to its end at least once.
     pub(super) is_loaded: bool,
     has_undecodable: bool,
@@ -63,7 +66,8 @@ pub(super) struct ShardState {
 }
 
 impl Shard {
-    pub(super) fn state(&self) -> RwLockReadGuard<'_, ShardState> {
+    /// Locks the state for reading.
+    pub fn state(&self) -> RwLockReadGuard<'_, ShardState> {
         self.state.read()
     }
 
@@ -215,19 +219,19 @@ impl LedgerTopic {
     }
 
     /// The shard that holds the ledger events for the given data partition.
-    pub(super) fn shard(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
+    pub fn shard(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shards = self.shards()?;
         Ok(shards[ledger_partition(of, shards.len()).0 as usize].clone())
     }
 
     /// Like [`Self::shard`], but first reads all events that were committed to the shard before this call.
-    pub(super) async fn current(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
+    pub async fn current(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shard = self.shard(of)?;
         self.read_to_end(&shard).await.map(|()| shard)
     }
 
     /// Reads all shards to their ends, and returns the results in partition order. Shards with the same leader are read one after another.
-    pub(super) async fn all_current(&self) -> Result<Vec<Result<Arc<Shard>, TierError>>, TierError> {
+    pub async fn all_current(&self) -> Result<Vec<Result<Arc<Shard>, TierError>>, TierError> {
         let mut by_leader = BTreeMap::<_, Vec<_>>::new();
         for shard in self.shards()?.iter() {
             by_leader.entry(self.leaders.node_of(shard.id)).or_default().push(shard.clone());
@@ -271,7 +275,7 @@ impl LedgerTopic {
     }
 
     /// Appends events, and reads the shard to its end. After an error, the events may have been appended anyway.
-    pub(super) async fn write(&self, shard: &Arc<Shard>, events: Vec<Event>) -> Result<(), TierError> {
+    pub async fn write(&self, shard: &Arc<Shard>, events: Vec<Event>) -> Result<(), TierError> {
         if let Some(batch) = self.batch(shard, &events)? {
             self.leaders.append(shard.id, batch).await.map_err(|reason| shard.failed(reason))?;
             self.read_to_end(shard).await?;

@@ -14,8 +14,9 @@ const PERMITS: u32 = 1 << 20;
 /// How often a throttled transfer reads the rate limit again while waiting, in case the limit has changed.
 const RATE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The limits on one kind of work.
 #[derive(Debug)]
-pub(super) struct Limits {
+pub struct Limits {
     permits: Semaphore,
     /// The throttle's debt in bytes, and the time at which the debt was computed. Each transfer adds its bytes to the debt, and the debt
     /// shrinks at the configured byte rate.
@@ -36,13 +37,13 @@ impl Default for Limits {
 impl Limits {
     /// Waits until a transfer that keeps `bytes` in memory may begin. At most `count_max` transfers run at once, and together they use at
     /// most [`MEMORY_BYTES`].
-    pub(super) async fn acquire_permit(&self, count_max: u32, bytes: u64) -> SemaphorePermit<'_> {
+    pub async fn acquire_permit(&self, count_max: u32, bytes: u64) -> SemaphorePermit<'_> {
         let of_memory = (bytes.min(MEMORY_BYTES) * u64::from(PERMITS) / MEMORY_BYTES) as u32;
         self.permits.acquire_many((PERMITS / count_max).max(of_memory)).await.expect("it is never closed")
     }
 
     /// Waits until the bytes of earlier transfers (the *debt*) are paid off at `rate` bytes per second. Then adds `bytes` to the debt.
-    pub(super) async fn throttle(&self, bytes: u64, rate: impl Fn() -> u64) {
+    pub async fn throttle(&self, bytes: u64, rate: impl Fn() -> u64) {
         let mut debt = self.debt.lock().await;
         loop {
             let rate = rate() as f64;

@@ -3,6 +3,7 @@
 //!
 //! | file | what |
 //! |---|---|
+//! | `context` | what all parts share |
 //! | `ledger_topic` | reads and writes the *ledger*: the list of remote segments in the topic `__remote_log_metadata` |
 //! | `rounds_driver`, `inspection` | inspects every tiered partition periodically, and starts the work that is due |
 //! | `copy`, `removal`, `sweep` | copies segments, deletes segments, and compares the store with the ledger |
@@ -10,13 +11,12 @@
 //! | `cleaning`, `recall` | compacts the segments in the store, and brings them back to the local disks |
 //! | `ledger_head` | deletes the first records of the ledger |
 //! | `shared` | reads the batches of diskless topics from shared objects |
-//! | `backups`, `restore` | writes catalogs, tails and the archive; restores topics from a store |
+//! | `catalogs`, `parcels` | reads the catalogs, tails and packs that the crate `backup-service` writes |
 //! | `owner`, `deletion` | proves that this cluster owns its objects; makes every deletion in the store |
 //! | `resumption` | lets a log that has lost records go on from the store |
-//! | `cold` | Fetch and ListOffsets below the local log start offset |
-//! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
+//! | `cold` | Fetch and ListOffsets below the local log start offset, also for followers |
 //! | `limits`, `requests`, `backoff` | concurrency, byte rates, repeated requests, and the backoff after a failure |
-//! | `counts` | the counters for the metrics |
+//! | `counts`, `problems` | the counters for the metrics; the failures for `milena doctor` |
 //!
 //! *Invariant:* a segment is added to the ledger before any object of the segment is uploaded. The segment stays in the ledger until all of
 //! its objects are deleted.
@@ -24,134 +24,110 @@
 //! partition's leader.
 
 mod backoff;
-mod backups;
+mod catalogs;
 mod cleaning;
 mod cold;
+mod context;
 mod copy;
 mod counts;
 mod deletion;
-mod follower;
 mod inspection;
 mod ledger_head;
 mod ledger_topic;
 mod limits;
 mod owner;
+pub mod parcels;
+mod problems;
 mod recall;
 mod removal;
 mod repair;
-mod requests;
-mod restore;
+pub mod requests;
 mod resumption;
 mod rounds_driver;
 mod shared;
 mod sweep;
 mod tail_pointers;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use config::{NodeConfig, TieringConfig};
-use controller_channel::ControllerChannel;
-use remote_storage::RemoteSegments;
-use tokio::sync::watch;
-use waits::TierWork;
+use config::TieringConfig;
+use types::{Mutex, Offset, TopicIdPartition};
 
-use crate::DynamicConfig;
-use crate::partition::{Partition, TierError};
-use crate::partitions::Partitions;
-use crate::ports::Ports;
-use cold::ColdReads;
-pub use cold::run as run_reads;
+pub use catalogs::{Catalogs, written_ms};
+pub use cold::{ColdReads, run as run_reads};
+pub use context::{TierContext, savers};
+pub use copy::by_kind;
 pub(crate) use counts::Counted;
-use counts::Counts;
+pub use deletion::Deletions;
 pub(crate) use inspection::has_room;
-pub(crate) use ledger_topic::LedgerTopic;
-use limits::Limits;
-pub use restore::{restore_replicas, run as run_backups};
+pub use ledger_topic::{LedgerTopic, Shard, ShardState};
+pub use limits::Limits;
+pub use owner::{Ownership, markers};
+pub use problems::{Failed, Problems};
+pub use resumption::Resumption;
 pub use rounds_driver::run;
+pub use shared::SharedStorage;
 pub(crate) use shared::{memory_budget, run as run_fills};
 pub(crate) use tail_pointers::TailPointers;
 
-/// The tiered storage of a broker.
+/// The tiered storage of a broker. It copies, compacts and removes segments, and assembles the other parts, none of which knows it.
 #[derive(Debug)]
 pub struct TieredStorage {
-    segments: RemoteSegments,
-    ledger: LedgerTopic,
-    partitions: Arc<Partitions>,
-    controller: ControllerChannel,
-    /// Two sources of settings: the configuration file, and a channel with the effective settings, which include dynamic changes. The
-    /// file's settings apply until the channel has a value.
-    config: (TieringConfig, watch::Receiver<Option<Arc<NodeConfig>>>),
-    copies: Limits,
+    /// What all parts share.
+    pub tier: Arc<TierContext>,
+    /// The catalogs of this cluster.
+    pub catalogs: Arc<Catalogs>,
+    /// Whether this cluster owns its objects.
+    pub ownership: Arc<Ownership>,
+    /// Deletes objects.
+    pub deletions: Arc<Deletions>,
+    /// The objects of diskless topics.
+    pub shared: Arc<SharedStorage>,
+    /// Reads remote segments.
+    pub cold: Arc<ColdReads>,
+    /// Refills logs that have lost records.
+    pub resumption: Arc<Resumption>,
+    /// The limits of all uploads, also those of backups and restores.
+    pub copies: Arc<Limits>,
     removals: Limits,
-    reads: Limits,
-    cold: ColdReads,
-    shared: shared::Shared,
-    backups: backups::Backups,
-    ownership: owner::Ownership,
-    restores: restore::Jobs,
     sweeps: sweep::Sweeps,
+    /// The offsets up to which `milena backup` waits for copies.
+    wanted_copies: Mutex<BTreeMap<TopicIdPartition, Offset>>,
     /// Held during a cleaning, which takes the memory of `log.cleaner.dedupe.buffer.size`.
     cleaner_turn: tokio::sync::Mutex<()>,
-    round_wanted: tokio::sync::Notify,
-    counts: Counts,
-    ports: Ports,
 }
 
 impl TieredStorage {
-    pub(crate) fn new(
-        (segments, of_file): (RemoteSegments, TieringConfig),
-        ledger: LedgerTopic,
-        config: &DynamicConfig,
-        controller: ControllerChannel,
-        ports: Ports,
-    ) -> Self {
-        let partitions = ledger.partitions().clone();
+    pub(crate) fn new(tier: TierContext) -> Self {
+        let tier = Arc::new(tier);
+        let catalogs = Arc::new(Catalogs::new(tier.clone()));
+        let ownership = Arc::new(Ownership::new(tier.clone(), catalogs.clone()));
+        let shared = Arc::new(SharedStorage::new(tier.clone()));
+        let cold = Arc::new(ColdReads::new(tier.clone(), shared.clone()));
         Self {
-            shared: shared::Shared::new(ledger.leaders.peers.apart(), ports.blocking),
-            backups: backups::Backups::new(ledger.leaders.peers.apart()),
-            ownership: owner::Ownership::default(),
-            restores: restore::Jobs::default(),
-            sweeps: sweep::Sweeps::default(),
-            cleaner_turn: tokio::sync::Mutex::default(),
-            round_wanted: tokio::sync::Notify::new(),
-            segments,
-            ledger,
-            partitions,
-            controller,
-            config: (of_file, config.node()),
-            copies: Limits::default(),
+            deletions: Arc::new(Deletions { tier: tier.clone(), ownership: ownership.clone() }),
+            resumption: Arc::new(Resumption {
+                tier: tier.clone(),
+                ownership: ownership.clone(),
+                catalogs: catalogs.clone(),
+                cold: cold.clone(),
+            }),
+            tier,
+            catalogs,
+            ownership,
+            shared,
+            cold,
+            copies: Arc::default(),
             removals: Limits::default(),
-            reads: Limits::default(),
-            cold: ColdReads::default(),
-            counts: Counts::default(),
-            ports,
+            sweeps: sweep::Sweeps::default(),
+            wanted_copies: Mutex::default(),
+            cleaner_turn: tokio::sync::Mutex::default(),
         }
     }
 
     /// The current settings.
     pub fn config(&self) -> TieringConfig {
-        self.config.1.borrow().as_ref().and_then(|node| node.tiering).unwrap_or(self.config.0)
-    }
-
-    /// Begins the next round soon, because a segment should be copied now.
-    pub(crate) fn hurry(&self) {
-        self.round_wanted.notify_one();
-    }
-
-    pub(crate) fn counts(&self) -> &Counts {
-        &self.counts
-    }
-
-    /// Stores the outcome of one kind of work in the partition's status. Logs the first failure, and the first success after a failure.
-    fn report<T>(partition: &Partition, work: TierWork, outcome: &Result<T, TierError>) {
-        if partition.tier().note(work, outcome.as_ref().err()) {
-            let partition = partition.name();
-            match outcome {
-                Err(error) => {
-                    tracing::warn!(code = "remote-storage", %partition, ?work, %error, "remote storage fails")
-                }
-                Ok(_) => tracing::info!(%partition, ?work, "remote storage works again"),
-            }
-        }
+        self.tier.config()
     }
 }

@@ -22,7 +22,7 @@ impl TieredStorage {
     pub(super) async fn recall(&self, partition: &Arc<Partition>) -> Result<(), TierError> {
         // Each recall has open files, and counts on the free space.
         let _permit = self.copies.acquire_permit(self.config().copies_max, 0).await;
-        let (log, shard) = (partition.log(), self.ledger.current(partition.id()).await?);
+        let (log, shard) = (partition.log(), self.tier.ledger.current(partition.id()).await?);
         let (offsets, epochs, mut end) = (log.offsets(), log.leader_epochs(), log.first_segment_offset());
         let mut spans: Vec<_> = {
             let state = shard.state();
@@ -51,7 +51,7 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         let (from, span @ Span { segment, end }) = &source;
         let (log, offsets, bytes, now_ms) =
-            (partition.log().clone(), *from..*end, segment.bytes, self.ports.clock.now_ms());
+            (partition.log().clone(), *from..*end, segment.bytes, self.tier.ports.clock.now_ms());
         let reserve_bytes = self.config().disk_reserve_bytes;
         let begin = move || match has_room(&log, bytes, reserve_bytes) {
             true => Ok(RecalledSegment::begin(log, offsets, now_ms)?),
@@ -60,8 +60,9 @@ impl TieredStorage {
                  milena.tiering.disk.reserve.bytes"
             ))),
         };
-        let recalled = self.ports.blocking.run(begin).await?;
+        let recalled = self.tier.ports.blocking.run(begin).await?;
         let (recalled, _) = self
+            .cold
             .each_window(partition, &source, recalled, |it, window, offsets| {
                 it.add(window, offsets).map(|()| true)
             })
@@ -69,13 +70,15 @@ impl TieredStorage {
         let aborted = match segment.has_no_aborts {
             true => Vec::new(),
             false => {
-                self.index(partition, segment, Index::Transactions, copied::aborted_transactions).await?
+                self.cold.index(partition, segment, Index::Transactions, copied::aborted_transactions).await?
             }
         };
         let producers = match span.is_whole() {
-            true => Some(self.index(partition, segment, Index::Producers, decode_producer_snapshot).await?),
+            true => {
+                Some(self.cold.index(partition, segment, Index::Producers, decode_producer_snapshot).await?)
+            }
             false => None,
         };
-        Ok(self.ports.blocking.run(move || recalled.complete(&aborted, producers, now_ms)).await?)
+        Ok(self.tier.ports.blocking.run(move || recalled.complete(&aborted, producers, now_ms)).await?)
     }
 }

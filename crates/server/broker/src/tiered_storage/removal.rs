@@ -23,7 +23,7 @@ impl TieredStorage {
         meter: &Meter,
     ) -> Result<(), TierError> {
         // A mark is a record of a deletion, which a later owner would finish.
-        self.check_may_record_deletions().await?;
+        self.deletions.check_may_record_deletions().await?;
         // All segments are marked as `DeleteStarted` before any object is deleted. If marking and deleting alternated, a slow store would
         // delay the marking of the later segments, and by then the decision to delete them could be outdated.
         for some in segments.chunks(SEGMENTS_AT_ONCE) {
@@ -55,7 +55,7 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         // Catch up with the controller first: remote storage may have been switched on again while this broker was cut off from the
         // controller.
-        let is_current = self.partitions.metadata().catch_up(&self.controller).await;
+        let is_current = self.tier.partitions.metadata().catch_up(&self.tier.controller).await;
         if is_current && !partition.log().is_tiered() && partition.led_epoch() == Some(epoch) {
             self.remove(shard, segments, &partition.tier().meter).await?;
         }
@@ -73,8 +73,9 @@ impl TieredStorage {
             abandoned = tier.abandoned().cloned().collect();
         }
         // Catch up with the controller first: the topic may be missing from this broker's metadata only because the topic is new.
-        let metadata = self.partitions.metadata();
-        if !metadata.catch_up(&self.controller).await || metadata.image().topics.by_id(id.topic_id).is_some()
+        let metadata = self.tier.partitions.metadata();
+        if !metadata.catch_up(&self.tier.controller).await
+            || metadata.image().topics.by_id(id.topic_id).is_some()
         {
             return;
         }
@@ -102,7 +103,7 @@ impl TieredStorage {
         let config = self.config();
         self.removals.backoff.wait(first.id.partition, config.backoff_max).await;
         let _permit = self.removals.acquire_permit(config.removals_max, 0).await;
-        let outcome = self.delete_segments(segments, unfinished, meter).await;
+        let outcome = self.deletions.delete_segments(segments, unfinished, meter).await;
         let count = segments.len() as u64;
         self.removals.backoff.note(
             first.id.partition,
@@ -110,8 +111,12 @@ impl TieredStorage {
             config.backoff,
             config.backoff_max,
         );
-        self.counts.add(&first.id.topic, Counted::Deletions, count);
-        self.counts.add(&first.id.topic, Counted::FailedDeletions, if outcome.is_err() { count } else { 0 });
+        self.tier.counts.add(&first.id.topic, Counted::Deletions, count);
+        self.tier.counts.add(
+            &first.id.topic,
+            Counted::FailedDeletions,
+            if outcome.is_err() { count } else { 0 },
+        );
         outcome
     }
 
@@ -131,16 +136,9 @@ impl TieredStorage {
                 .filter(|it| it.state != state)?;
             Some(Event::Changed(Change {
                 custom_metadata: entry.custom_metadata.clone(),
-                ..self.change(segment, state)
+                ..self.tier.change(segment, state)
             }))
         };
-        self.ledger.write(shard, segments.iter().filter_map(event).collect()).await
-    }
-
-    /// Builds the ledger update that changes a segment's state to `state`, with this broker's id and the current time.
-    pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
-        let broker = self.partitions.metadata().node_id();
-        let at_ms = self.ports.clock.now_ms();
-        Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms, remark: None }
+        self.tier.ledger.write(shard, segments.iter().filter_map(event).collect()).await
     }
 }

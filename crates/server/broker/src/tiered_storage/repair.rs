@@ -81,9 +81,9 @@ impl TieredStorage {
                 return Ok(true);
             };
             let log = partition.log().clone();
-            let now_ms = self.ports.clock.now_ms();
+            let now_ms = self.tier.ports.clock.now_ms();
             if let Some(closed) =
-                self.ports.blocking.run(move || log.close_segment_at(offset, now_ms)).await?
+                self.tier.ports.blocking.run(move || log.close_segment_at(offset, now_ms)).await?
             {
                 self.copy_in_turn(partition, epoch, shard, closed).await?;
             }
@@ -93,10 +93,10 @@ impl TieredStorage {
 
     /// Reads a little of each object that a reader needs.
     async fn read_each_object(&self, segment: &Arc<RemoteSegment>, meter: &Meter) -> Result<(), StoreError> {
-        let open = self.segments.open(segment, meter).await?;
-        self.segments.read(&open, 0..1, meter).try_next().await?;
+        let open = self.tier.segments.open(segment, meter).await?;
+        self.tier.segments.read(&open, 0..1, meter).try_next().await?;
         for index in [Index::Epochs, Index::Producers, Index::Offsets, Index::Times] {
-            self.segments.index(&open, index, meter).await?;
+            self.tier.segments.index(&open, index, meter).await?;
         }
         Ok(())
     }

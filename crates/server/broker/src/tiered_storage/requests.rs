@@ -8,11 +8,11 @@ use remote_storage::{Cause, StoreError};
 use tokio::time::sleep;
 
 /// How many small reads are under way for one partition or topic.
-pub(super) const READS_AT_ONCE: usize = 16;
+pub const READS_AT_ONCE: usize = 16;
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// The results in the order of `work`, of which `at_once` run at a time; or the first error.
-pub(super) fn all<'a, T: Send + 'a, E: Send + 'a>(
+pub fn all<'a, T: Send + 'a, E: Send + 'a>(
     work: Vec<BoxFuture<'a, Result<T, E>>>,
     at_once: usize,
 ) -> BoxFuture<'a, Result<Vec<T>, E>> {
@@ -20,7 +20,7 @@ pub(super) fn all<'a, T: Send + 'a, E: Send + 'a>(
 }
 
 /// Repeats a request to a store a few times, unless the object is missing.
-pub(super) fn retried<'a, T: Send + 'a>(
+pub fn retried<'a, T: Send + 'a>(
     request: impl Fn() -> BoxFuture<'a, Result<T, StoreError>> + Send + 'a,
 ) -> BoxFuture<'a, Result<T, StoreError>> {
     Box::pin(async move {
@@ -37,11 +37,12 @@ pub(super) fn retried<'a, T: Send + 'a>(
     })
 }
 
-pub(super) fn is_lost(error: &StoreError) -> bool {
+/// Whether the object is missing or damaged.
+pub fn is_lost(error: &StoreError) -> bool {
     matches!(error.cause, Cause::NotFound | Cause::Damaged)
 }
 
 /// `None` for an object that is missing or damaged.
-pub(super) fn unless_lost<T>(read: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
+pub fn unless_lost<T>(read: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
     read.map(Some).or_else(|error| if is_lost(&error) { Ok(None) } else { Err(error) })
 }

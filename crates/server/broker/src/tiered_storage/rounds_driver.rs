@@ -15,10 +15,10 @@ use tokio::time::{Instant, sleep};
 use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 use waits::TierWork;
 
-use super::TieredStorage;
+use super::context::report;
 use super::inspection::{DueWork, update_tiered_end};
 use super::ledger_topic::Shard;
-use super::recall;
+use super::{TieredStorage, recall};
 use crate::TopicCreation;
 use crate::partition::{Partition, TierError};
 
@@ -37,7 +37,7 @@ type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
 type Hosted = (Arc<Partition>, Option<LeaderEpoch>);
 
 struct Rounds {
-    tier: Arc<TieredStorage>,
+    storage: Arc<TieredStorage>,
     tasks: TaskSet<(TopicIdPartition, TierWork)>,
     under_way: BTreeSet<(TopicIdPartition, TierWork)>,
     /// The partitions of deleted topics, each with the time at which this broker deletes the partition's remaining segments.
@@ -55,11 +55,11 @@ struct Rounds {
 /// # Panics
 /// If a task for a copy, a deletion or a sweep panics.
 #[io::boxed]
-pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
-    let config = tier.config();
-    let metadata = tier.partitions.metadata().clone();
+pub async fn run(storage: Arc<TieredStorage>, creation: TopicCreation) {
+    let config = storage.config();
+    let metadata = storage.tier.partitions.metadata().clone();
     let mut rounds = Rounds {
-        tier,
+        storage,
         tasks: TaskSet::new(),
         under_way: BTreeSet::new(),
         orphans: BTreeMap::new(),
@@ -76,7 +76,7 @@ pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
             tokio::select! {
                 biased;
                 _ = tokio::time::timeout(config.interval.saturating_sub(PAUSE), changed) => {}
-                () = rounds.tier.round_wanted.notified() => {}
+                () = rounds.storage.tier.round_wanted.notified() => {}
             }
         }
     }
@@ -96,20 +96,20 @@ impl Rounds {
     /// Runs one round: reads the ledger (`__remote_log_metadata`), inspects the partitions, and starts the work that is due. Returns
     /// whether the whole ledger could be read.
     async fn round(&mut self, creation: &TopicCreation) -> bool {
-        let tier = self.tier.clone();
+        let storage = self.storage.clone();
         let hosted: Vec<Hosted> =
-            tier.partitions.all().into_iter().map(|it| (it.clone(), it.led_epoch())).collect();
-        let exists = tier.ledger.exists();
+            storage.tier.partitions.all().into_iter().map(|it| (it.clone(), it.led_epoch())).collect();
+        let exists = storage.tier.ledger.exists();
         self.ledger_due = self.ledger_due.filter(|_| exists);
         let created = match exists {
             true => Ok(()),
             false if hosted.iter().any(|(partition, _)| partition.log().is_tiered()) => {
-                tier.ledger.create(creation).await
+                storage.tier.ledger.create(creation).await
             }
             false => return true,
         };
         let shards = Arc::new(match created {
-            Ok(()) => tier.ledger.all_current().await,
+            Ok(()) => storage.tier.ledger.all_current().await,
             Err(error) => Err(error),
         });
         while let Some(ended) = self.tasks.try_join_next() {
@@ -117,7 +117,7 @@ impl Rounds {
         }
         let is_sweep_due = Instant::now() >= self.next_sweep;
         if is_sweep_due {
-            self.next_sweep = Instant::now() + tier.config().sweep_interval;
+            self.next_sweep = Instant::now() + storage.config().sweep_interval;
         }
         let current: Vec<Arc<Shard>> = shards.iter().flatten().flatten().cloned().collect();
         let is_complete = shards.as_ref().as_ref().is_ok_and(|shards| shards.len() == current.len());
@@ -128,25 +128,27 @@ impl Rounds {
         let is_opening = shards.is_ok() && now < *self.ledger_due.get_or_insert(now + LEDGER_OPENING);
         self.remove_due_orphans(&current, is_sweep_due);
         // The ledger of a replaced cluster is outdated, and must move no log start.
-        if tier.replacement().is_some() {
+        if storage.ownership.replacement().is_some() {
             return is_complete;
         }
-        if tier.partitions.metadata().image().features.level(TIERING_FEATURE) > 0 {
+        if storage.tier.partitions.metadata().image().features.level(TIERING_FEATURE) > 0 {
             self.begin_recalls(&hosted);
             self.begin_trims(&current);
         }
         self.led =
             hosted.iter().filter(|(_, epoch)| epoch.is_some()).map(|(partition, _)| partition.id()).collect();
-        let inspecting = tier.clone();
+        let inspecting = storage.clone();
         let read = shards.clone();
         for (partition, epoch, shard, due) in
-            tier.ports.blocking.run(move || inspecting.inspect_all(hosted, &read, is_opening)).await
+            storage.tier.ports.blocking.run(move || inspecting.inspect_all(hosted, &read, is_opening)).await
         {
             self.begin_work(partition, epoch, shard, due, is_sweep_due);
         }
-        let image = tier.partitions.metadata().image();
-        [&tier.copies, &tier.removals, &tier.reads].iter().for_each(|limits| limits.backoff.tidy());
-        tier.counts.keep(|topic| image.topics.id_of(topic).is_some());
+        let image = storage.tier.partitions.metadata().image();
+        [&*storage.copies, &storage.removals, &storage.cold.reads]
+            .iter()
+            .for_each(|limits| limits.backoff.tidy());
+        storage.tier.counts.keep(|topic| image.topics.id_of(topic).is_some());
         is_complete
     }
 
@@ -161,10 +163,10 @@ impl Rounds {
         let id = partition.id();
         let is_switched_off = due.is_switched_off;
         for (work, is_due) in [
-            (TierWork::Copy, due.copies || self.tier.is_copy_wanted(&partition)),
+            (TierWork::Copy, due.copies || self.storage.is_copy_wanted(&partition)),
             (TierWork::Removal, !due.removals.is_empty()),
             (TierWork::Cleaning, due.cleans),
-            (TierWork::Sweep, sweeps || self.tier.sweeps.is_wanted(id)),
+            (TierWork::Sweep, sweeps || self.storage.sweeps.is_wanted(id)),
         ] {
             if !is_due {
                 // This kind of work is not due, so it has either succeeded meanwhile or is no longer needed. An earlier failure of this
@@ -174,22 +176,22 @@ impl Rounds {
                 }
                 continue;
             }
-            let tier = self.tier.clone();
+            let storage = self.storage.clone();
             let partition = partition.clone();
             let shard = shard.clone();
             let removals = if work == TierWork::Removal { due.removals.clone() } else { Vec::new() };
             self.begin(id, work, async move {
                 let meter = &partition.tier().meter;
                 let outcome = match work {
-                    TierWork::Copy => tier.copy_due(&partition, epoch).await,
+                    TierWork::Copy => storage.copy_due(&partition, epoch).await,
                     TierWork::Removal if is_switched_off => {
-                        tier.remove_switched_off(&partition, epoch, &shard, &removals).await
+                        storage.remove_switched_off(&partition, epoch, &shard, &removals).await
                     }
-                    TierWork::Removal => tier.remove(&shard, &removals, meter).await,
-                    TierWork::Cleaning => tier.clean(&partition, epoch).await,
-                    _ => tier.sweep(&partition, epoch).await,
+                    TierWork::Removal => storage.remove(&shard, &removals, meter).await,
+                    TierWork::Cleaning => storage.clean(&partition, epoch).await,
+                    _ => storage.sweep(&partition, epoch).await,
                 };
-                TieredStorage::report(&partition, work, &outcome);
+                report(&partition, work, &outcome);
             });
         }
     }
@@ -198,9 +200,9 @@ impl Rounds {
     fn begin_recalls(&mut self, hosted: &[Hosted]) {
         for (partition, _) in hosted {
             if recall::is_due(partition.log()) {
-                let (tier, partition) = (self.tier.clone(), partition.clone());
+                let (storage, partition) = (self.storage.clone(), partition.clone());
                 self.begin(partition.id(), TierWork::Recall, async move {
-                    TieredStorage::report(&partition, TierWork::Recall, &tier.recall(&partition).await);
+                    report(&partition, TierWork::Recall, &storage.recall(&partition).await);
                 });
             } else if let Some(status) = partition.known_tier() {
                 status.note(TierWork::Recall, None);
@@ -210,9 +212,9 @@ impl Rounds {
 
     fn begin_trims(&mut self, shards: &[Arc<Shard>]) {
         for shard in shards {
-            let (tier, shard) = (self.tier.clone(), shard.clone());
+            let (storage, shard) = (self.storage.clone(), shard.clone());
             self.begin(shard.id, TierWork::Ledger, async move {
-                if let Err(error) = tier.trim_ledger(&shard).await {
+                if let Err(error) = storage.trim_ledger(&shard).await {
                     tracing::info!(%error, "the first records of the ledger are not deleted yet");
                 }
             });
@@ -223,14 +225,14 @@ impl Rounds {
     /// broker may fail, the other brokers also begin, but later and one by one. The broker with the lowest id waits for one
     /// `remote.log.manager.task.interval.ms`, the broker with the next id waits for two intervals, and so on.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
-        let metadata = self.tier.partitions.metadata().clone();
+        let metadata = self.storage.tier.partitions.metadata().clone();
         let now = Instant::now();
         let image = metadata.image();
         let before = image.cluster.unfenced_brokers().filter(|broker| broker.id < metadata.node_id()).count();
-        let takeover_delay = self.tier.config().interval.max(PAUSE).saturating_mul(1 + before as u32);
+        let takeover_delay = self.storage.config().interval.max(PAUSE).saturating_mul(1 + before as u32);
         let known = std::mem::take(&mut self.orphans);
         for shard in shards {
-            shard.state_mut().ledger.tidy(self.tier.ports.clock.now_ms());
+            shard.state_mut().ledger.tidy(self.storage.tier.ports.clock.now_ms());
             let state = shard.state();
             let orphans = state.ledger.tiers().filter(|(id, _)| image.topics.by_id(id.topic_id).is_none());
             let orphans: Vec<_> = orphans.map(|(id, tier)| (id, tier.entries().next().is_some())).collect();
@@ -240,9 +242,9 @@ impl Rounds {
                     if self.led.contains(&id) { now } else { now.checked_add(takeover_delay).unwrap_or(now) };
                 let at = *self.orphans.entry(id).or_insert(known.get(&id).copied().unwrap_or(first));
                 if has_segments && at <= now || sweeps && !has_segments {
-                    let tier = self.tier.clone();
+                    let storage = self.storage.clone();
                     let shard = shard.clone();
-                    self.begin(id, TierWork::Removal, async move { tier.remove_orphan(id, &shard).await });
+                    self.begin(id, TierWork::Removal, async move { storage.remove_orphan(id, &shard).await });
                 }
             }
         }
@@ -281,7 +283,7 @@ impl TieredStorage {
             let shard = shard_in(shards, partition.id());
             let is_tiered = partition.log().is_tiered();
             if let Ok(shard) = &shard {
-                update_tiered_end(&partition, shard, self.ports.clock.now_ms());
+                update_tiered_end(&partition, shard, self.tier.ports.clock.now_ms());
             }
             let due = match (epoch, &shard) {
                 (Some(epoch), Ok(shard)) if !is_tiered => {
@@ -290,7 +292,7 @@ impl TieredStorage {
                 (Some(epoch), Ok(shard)) => self.inspect(&partition, epoch, shard).map(Some),
                 (Some(_), Err(_)) if is_tiered => {
                     if !is_ledger_opening {
-                        Self::report(&partition, TierWork::Ledger, &shard);
+                        report(&partition, TierWork::Ledger, &shard);
                     }
                     continue;
                 }
@@ -298,16 +300,16 @@ impl TieredStorage {
             };
             match (due, epoch.zip(shard.ok())) {
                 (Ok(Some(due)), Some((epoch, shard))) => {
-                    Self::report(&partition, TierWork::Ledger, &Ok(()));
+                    report(&partition, TierWork::Ledger, &Ok(()));
                     all.push((partition, epoch, shard, due));
                 }
-                (failed @ Err(_), _) => Self::report(&partition, TierWork::Copy, &failed),
+                (failed @ Err(_), _) => report(&partition, TierWork::Copy, &failed),
                 _ => partition.known_tier().into_iter().for_each(|status| status.clear()),
             }
         }
         let moved =
             all.iter().filter(|(.., due)| due.has_new_start).map(|(partition, ..)| partition.name().clone());
-        if let Err(error) = self.partitions.log_dirs().checkpoint_deletions(&moved.collect::<Vec<_>>()) {
+        if let Err(error) = self.tier.partitions.log_dirs().checkpoint_deletions(&moved.collect::<Vec<_>>()) {
             tracing::warn!(%error, "after a crash, logs may start too early until the ledger is read");
         }
         all

@@ -40,16 +40,16 @@ impl Sweeps {
 
 impl TieredStorage {
     /// Has a partition swept and repaired in the next round, if this broker leads it.
-    pub(super) fn sweep_soon(&self, id: TopicIdPartition) {
+    pub fn sweep_soon(&self, id: TopicIdPartition) {
         self.sweeps.wanted.send_modify(|wanted| _ = wanted.insert(id, false));
-        self.hurry();
+        self.tier.hurry();
     }
 
     /// Waits until the sweeps of [`Self::sweep_soon`] have ended, but only for a few seconds. They go on afterwards.
     #[io::boxed]
-    pub(super) async fn await_sweeps(&self) {
+    pub async fn await_sweeps(&self) {
         let is_swept = |id: &TopicIdPartition| {
-            self.partitions.get(id).is_some_and(|it| it.led_epoch().is_some() && it.log().is_tiered())
+            self.tier.partitions.get(id).is_some_and(|it| it.led_epoch().is_some() && it.log().is_tiered())
         };
         self.sweeps.wanted.send_modify(|wanted| wanted.retain(|id, _| is_swept(id)));
         let mut wanted = self.sweeps.wanted.subscribe();
@@ -67,7 +67,7 @@ impl TieredStorage {
             .send_modify(|wanted| _ = wanted.entry(id).and_modify(|has_begun| *has_begun = true));
         let outcome = self.compare_with_ledger(partition, epoch).await;
         self.sweeps.wanted.send_modify(|wanted| match wanted.get(&id) {
-            Some(false) => self.hurry(),
+            Some(false) => self.tier.hurry(),
             _ => _ = wanted.remove(&id),
         });
         outcome
@@ -82,7 +82,7 @@ impl TieredStorage {
         let status = partition.tier();
         let config = self.config();
         let finished = {
-            let shard = self.ledger.shard(id)?;
+            let shard = self.tier.ledger.shard(id)?;
             let state = shard.state();
             let entries =
                 state.ledger.tier(&id).entries().filter(|entry| entry.state == SegmentState::CopyFinished);
@@ -91,13 +91,13 @@ impl TieredStorage {
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
         self.removals.backoff.wait(id, config.backoff_max).await;
         let permit = self.removals.acquire_permit(config.removals_max, 0).await;
-        let listed = self.segments.list(&any, &status.meter).await.map_err(TierError::from);
+        let listed = self.tier.segments.list(&any, &status.meter).await.map_err(TierError::from);
         self.removals.backoff.note(id, listed.as_ref().err(), config.backoff, config.backoff_max);
         drop(permit);
         let mut listed = listed?;
         // The ledger must be read after the listing, or a segment that has just been copied would be reported as unknown. A segment is
         // added to the ledger before its objects are uploaded, so this read includes every segment that was copied before the listing.
-        let shard = self.ledger.current(id).await?;
+        let shard = self.tier.ledger.current(id).await?;
         let (abandoned, mut found) = {
             let state = shard.state();
             let tier = state.ledger.tier(&id);

@@ -3,15 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use backup::Ground;
+use backup::{Candidate, Ground};
+use metadata::MetadataImage;
 use protocol::private_messages::tail_index::TailPiece;
 use record::{Batches, ObjectId, Pointer};
 use remote_storage::ParcelKind;
+use storage::OffsetQuery;
+use types::{Offset, TopicIdPartition};
 
-use super::TieredStorage;
-use super::backups::Failed;
-use super::backups::pieces::{self, Piece};
+use super::parcels::{self, Piece, partition_of};
 use super::requests::{retried, unless_lost};
+use super::{Failed, TierContext};
 
 /// Each can have 8 MiB.
 const TAILS_AT_ONCE: usize = 8;
@@ -34,11 +36,7 @@ enum Known {
 impl TailPointers {
     /// Judges the pieces with pointers below `floor`.
     #[io::boxed]
-    pub(super) async fn grounds_below(
-        &mut self,
-        tier: &TieredStorage,
-        floor: i64,
-    ) -> Result<Grounds, Failed> {
+    pub(super) async fn grounds_below(&mut self, tier: &TierContext, floor: i64) -> Result<Grounds, Failed> {
         self.read_tails(tier, floor).await?;
         let mut grounds = Grounds::new();
         if !self.0.values().any(Known::has_pieces) {
@@ -71,7 +69,7 @@ impl TailPointers {
     }
 
     /// Downloads the tails that are new, and those that the floor has just passed.
-    async fn read_tails(&mut self, tier: &TieredStorage, floor: i64) -> Result<(), Failed> {
+    async fn read_tails(&mut self, tier: &TierContext, floor: i64) -> Result<(), Failed> {
         let Some(source) = tier.source_id().filter(|_| tier.has_backups()) else { return Ok(()) };
         let mut listed = tier.segments.list_parcels(ParcelKind::Tail, Some(source)).await?;
         let names: BTreeSet<_> = listed.iter().map(|it| &it.id.name).collect();
@@ -81,8 +79,10 @@ impl TailPointers {
             self.0.get(&tail.id.name).is_none_or(|it| matches!(it, Known::From(lowest) if *lowest < floor))
         });
         for some in listed.chunks(TAILS_AT_ONCE) {
-            let downloads: Vec<_> =
-                some.iter().map(|tail| retried(move || pieces::download(&tier.segments, &tail.id))).collect();
+            let downloads: Vec<_> = some
+                .iter()
+                .map(|tail| retried(move || parcels::download(&tier.segments, &tail.id)))
+                .collect();
             for (tail, downloaded) in some.iter().zip(futures_util::future::join_all(downloads).await) {
                 if let Some(pieces) = unless_lost(downloaded)? {
                     self.0.insert(tail.id.name.clone(), Known::of(pieces, floor));
@@ -111,5 +111,32 @@ impl Known {
 
     fn has_pieces(&self) -> bool {
         matches!(self, Self::Pieces(pieces) if !pieces.is_empty())
+    }
+}
+
+impl TierContext {
+    /// Why nothing needs a piece any more. `image` is newer than its tail. `log_starts` keeps the leaders' answers during a round.
+    #[io::boxed]
+    pub async fn ground_of_tail_piece(
+        &self,
+        piece: &TailPiece,
+        image: &MetadataImage,
+        log_starts: &mut BTreeMap<TopicIdPartition, Offset>,
+    ) -> Option<Ground> {
+        let id = partition_of(piece);
+        let shard = self.ledger.shard(id).ok()?;
+        let ground = |log_start| {
+            Candidate::TailPiece { piece, tier: shard.state().ledger.tier(&id), log_start }.ground()
+        };
+        let answered = log_starts.get(&id).copied();
+        let found = Candidate::AbandonedTailPiece { piece, image }
+            .ground()
+            .or_else(|| ground(answered.unwrap_or_default()));
+        if found.is_some() || answered.is_some() {
+            return found;
+        }
+        let log_start = self.ledger.leaders.offset(id, OffsetQuery::Earliest).await.unwrap_or_default();
+        log_starts.insert(id, log_start);
+        ground(log_start)
     }
 }

@@ -31,21 +31,21 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     } else {
         Operation::Describe
     };
-    let tier = match handlers.tier_if(authorizer.allows(request, operation, Resource::Cluster)) {
-        Ok(tier) => tier,
+    let backups = match handlers.backup_if(authorizer.allows(request, operation, Resource::Cluster)) {
+        Ok(service) => service.backups.clone(),
         Err((error, message)) => return exchange::answer(&request.header, &refused(error, message)),
     };
     if operation == Operation::Describe {
-        let mut partitions = tier.saved_partitions();
+        let mut partitions = backups.saved_partitions();
         if !may(Operation::Alter) {
             partitions
                 .retain(|it| authorizer.would_allow(client, Operation::Describe, Resource::Topic(&it.topic)));
         }
-        return exchange::answer(&request.header, &BackupResponse { partitions, ..tier.backup_status() });
+        return exchange::answer(&request.header, &BackupResponse { partitions, ..backups.backup_status() });
     }
     let creation = broker.topic_creation().clone();
     shard_replies::answer_later(&request.header, async move {
-        let answer = tier.back_up(body, &creation).await;
+        let answer = backups.back_up(body, &creation).await;
         answer.unwrap_or_else(|reason| refused(ErrorCode::UnknownServerError, Some(reason)))
     })
 }

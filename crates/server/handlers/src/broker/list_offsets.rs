@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::partition::{FoundOffset, Isolation, OffsetQuery, OffsetsRequest, Partition, ReadFrom};
-use broker::tiered_storage::TieredStorage;
+use broker::tiered_storage::{ColdReads, TieredStorage};
 use broker::{Partitions, TopicKey, record_times};
 use net::{Answer, Request};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest};
@@ -94,7 +94,7 @@ pub(crate) fn handle(
             let fills: Vec<_> = call
                 .searches
                 .iter()
-                .map(|(_, it)| tier.fill_for_search(&it.partition, it.request.query))
+                .map(|(_, it)| tier.shared.fill_for_search(&it.partition, it.request.query))
                 .collect();
             _ = tokio::time::timeout(
                 timeout.unwrap_or(tier.config().list_offsets_timeout),
@@ -184,7 +184,7 @@ impl Call {
         let of_tier = |((topic, index), search): &((usize, usize), Search)| {
             let timestamp_ms = match search.request.query {
                 OffsetQuery::AtOrAfter(timestamp_ms) => timestamp_ms,
-                OffsetQuery::MaxTimestamp => TieredStorage::MAX_TIMESTAMP,
+                OffsetQuery::MaxTimestamp => ColdReads::MAX_TIMESTAMP,
                 _ => return None,
             };
             let offsets = search.partition.log().offsets();
@@ -195,7 +195,7 @@ impl Call {
         };
         let (places, searches): (Vec<_>, Vec<_>) = self.searches.iter().filter_map(of_tier).unzip();
         for ((topic, index, visible_end), found) in
-            places.into_iter().zip(tier.find_by_time(searches, timeout).await)
+            places.into_iter().zip(tier.cold.find_by_time(searches, timeout).await)
         {
             let response = &mut self.response.topics[topic].partitions[index];
             match found {

@@ -71,8 +71,8 @@ pub(crate) mod write_txn_markers;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use backup_service::BackupService;
 use broker::diskless::Diskless;
-use broker::tiered_storage::TieredStorage;
 use broker::{Broker, loggers};
 use io::BoxFuture;
 use net::server::Connections;
@@ -106,6 +106,8 @@ pub struct Handlers {
     pub services: Arc<ServiceDirectory>,
     /// The links to other clusters.
     pub links: Arc<links::Links>,
+    /// Backups and restores; `None` without remote storage.
+    pub backup: Option<Arc<BackupService>>,
 }
 
 impl Service for Handlers {
@@ -132,16 +134,13 @@ impl Handlers {
             && *request.connection.listener == *self.broker.peers().listener()
     }
 
-    /// The service of tiered storage for an operator's request, or the refusal.
-    fn tier_if(&self, is_allowed: bool) -> Result<Arc<TieredStorage>, (ErrorCode, Option<String>)> {
+    /// The backup service for an operator's request, or the refusal.
+    fn backup_if(&self, is_allowed: bool) -> Result<Arc<BackupService>, (ErrorCode, Option<String>)> {
         if !is_allowed {
             return Err((ErrorCode::ClusterAuthorizationFailed, None));
         }
         let reason = "the broker has no remote storage (remote.log.storage.system.enable)";
-        self.broker
-            .tiered_storage()
-            .cloned()
-            .ok_or_else(|| (ErrorCode::InvalidConfig, Some(reason.to_owned())))
+        self.backup.clone().ok_or_else(|| (ErrorCode::InvalidConfig, Some(reason.to_owned())))
     }
 
     /// The service of diskless topics, if another broker has sent the request.

@@ -23,7 +23,7 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     let read = async move {
         let (tier, id) = asked.map_err(|error| (error, None))?;
         let ranges: Vec<_> = body.ranges.iter().map(|range| range.start as u64..range.end as u64).collect();
-        let read = tokio::time::timeout(WAIT_MAX, tier.read_held(id, &ranges, body.is_lost)).await;
+        let read = tokio::time::timeout(WAIT_MAX, tier.shared.read_held(id, &ranges, body.is_lost)).await;
         read.map_err(|_| (ErrorCode::RequestTimedOut, None))?
             .map_err(|error| (errors::tier_error(&error), Some(error.to_string())))
     };

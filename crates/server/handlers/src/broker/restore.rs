@@ -17,12 +17,13 @@ use crate::exchange::{self, Handled};
 pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     let body: RestoreRequest = exchange::decode(request)?;
     let Handlers { authorizer, .. } = handlers;
-    let tier = handlers
-        .tier_if(!body.job_id.is_zero() || authorizer.allows(request, Operation::Alter, Resource::Cluster));
+    let service = handlers
+        .backup_if(!body.job_id.is_zero() || authorizer.allows(request, Operation::Alter, Resource::Cluster));
     let keeps_acls = authorizer.keeps_acls();
     shard_replies::answer_later(&request.header, async move {
-        let answer =
-            async { tier?.restore(body, keeps_acls).await.map_err(|(code, reason)| (code, Some(reason))) };
+        let answer = async {
+            service?.restores.restore(body, keeps_acls).await.map_err(|(code, reason)| (code, Some(reason)))
+        };
         answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
             error_code: error.code(),
             error_message,

@@ -4,7 +4,7 @@
 //! Milena's own. The listener for brokers; needs CLUSTER_ACTION. The answer waits until this broker has applied the sender's metadata.
 //! Errors: CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR with the reason.
 
-use broker::tiered_storage::restore_replicas;
+use backup_service::restore_replicas;
 use net::Request;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
 use protocol::private_messages::restore_replicas_response::RestoreReplicasResponse;

@@ -50,6 +50,8 @@ pub(crate) struct Sources {
     pub(crate) services: OnceLock<Arc<ServiceDirectory>>,
     /// The broker's links to other clusters.
     pub(crate) links: OnceLock<Arc<links::Links>>,
+    /// The broker's backups, if it has remote storage.
+    pub(crate) backups: OnceLock<Arc<backup_service::Backups>>,
 }
 
 impl Sources {
@@ -74,6 +76,7 @@ impl Sources {
             tls: OnceLock::new(),
             services: OnceLock::new(),
             links: OnceLock::new(),
+            backups: OnceLock::new(),
         }
     }
 
@@ -133,6 +136,9 @@ impl Sources {
         }
         if let Some(services) = self.services.get() {
             services.write_metrics(&mut page);
+        }
+        if let Some(backups) = self.backups.get() {
+            backups.write_metrics(&mut page);
         }
         if let Some(links) = self.links.get() {
             links.write_metrics(&mut page);

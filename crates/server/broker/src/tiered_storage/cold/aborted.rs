@@ -9,10 +9,10 @@ use remote_storage::Index;
 use storage::{ProducerEntry, ReadError, copied, decode_producer_snapshot};
 use tiering::Span;
 
+use super::ColdReads;
 use crate::partition::{Partition, TierError};
-use crate::tiered_storage::TieredStorage;
 
-impl TieredStorage {
+impl ColdReads {
     /// Finds and caches the aborted transactions that have records in the span `first`. A span is the part of a remote segment that matches
     /// this replica's log. Does nothing while the last stable offset is below `first.end`.
     pub(super) async fn load_aborted(
@@ -24,7 +24,7 @@ impl TieredStorage {
         if partition.log().last_stable_offset() < end {
             return Ok(());
         }
-        let _permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
+        let _permit = self.reads.acquire_permit(self.tier.config().reads_max, 0).await;
         let mut aborted = Vec::new();
         let mut span = first.clone();
         let mut from = first.segment.start;
@@ -56,13 +56,13 @@ impl TieredStorage {
                 break;
             }
             let log = partition.log().clone();
-            match self.ports.blocking.run(move || log.aborted_since(from, end)).await {
+            match self.tier.ports.blocking.run(move || log.aborted_since(from, end)).await {
                 Err(ReadError::InTier) => span = self.span(partition, from).await?,
                 Err(error) => return Err(TierError::Disk(error.to_string())),
                 Ok(local) => break aborted.extend(local),
             }
         }
-        self.cold.cache().segment_info(&first.segment).aborted = Some((end, aborted.into()));
+        self.cache().segment_info(&first.segment).aborted = Some((end, aborted.into()));
         Ok(())
     }
 }

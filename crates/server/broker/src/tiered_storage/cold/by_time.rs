@@ -11,11 +11,11 @@ use tiering::{Lineage, Span};
 use tokio::time::{Instant, timeout_at};
 use types::Offset;
 
+use super::ColdReads;
 use super::cache::LoadedWindow;
 use crate::partition::{Partition, TierError};
-use crate::tiered_storage::TieredStorage;
 
-impl TieredStorage {
+impl ColdReads {
     /// The special timestamp that makes [`Self::find_by_time`] find the first record with the largest timestamp of the whole log.
     /// ListOffsets uses the same value.
     pub const MAX_TIMESTAMP: i64 = -3;
@@ -31,7 +31,7 @@ impl TieredStorage {
         searches: Vec<(Arc<Partition>, i64)>,
         timeout: Option<Duration>,
     ) -> Vec<Result<Option<FoundOffset>, TierError>> {
-        let config = self.config();
+        let config = self.tier.config();
         // The timeout is capped, so that computing the deadline cannot overflow.
         let timeout =
             timeout.unwrap_or(config.list_offsets_timeout).min(Duration::from_secs(u32::MAX.into()));
@@ -53,11 +53,11 @@ impl TieredStorage {
     /// all its timestamps are below the largest local timestamp.
     async fn search_largest(&self, partition: &Arc<Partition>) -> Result<Option<FoundOffset>, TierError> {
         let log = partition.log().clone();
-        let local = self.ports.blocking.run(move || log.find_offset(OffsetQuery::MaxTimestamp)).await;
+        let local = self.tier.ports.blocking.run(move || log.find_offset(OffsetQuery::MaxTimestamp)).await;
         let mut best = local.map_err(|error| TierError::Disk(error.to_string()))?;
         let offsets = partition.log().offsets();
         let epochs = partition.log().leader_epochs();
-        let shard = self.ledger.current(partition.id()).await?;
+        let shard = self.tier.ledger.current(partition.id()).await?;
         let mut spans: Vec<Span> = {
             let state = shard.state();
             let lineage = Lineage {
@@ -111,7 +111,7 @@ impl TieredStorage {
     ) -> Result<Option<FoundOffset>, TierError> {
         let log = partition.log();
         let local_start = partition.log().offsets().local_start;
-        let shard = self.ledger.current(partition.id()).await?;
+        let shard = self.tier.ledger.current(partition.id()).await?;
         let mut offset = Offset(0);
         loop {
             let offsets = log.offsets();
@@ -148,7 +148,7 @@ impl TieredStorage {
     ) -> Result<Option<FoundOffset>, TierError> {
         let segment = &span.segment;
         let decode = |content: &[u8]| copied::offset_before(content, segment.start, timestamp_ms);
-        let permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
+        let permit = self.reads.acquire_permit(self.tier.config().reads_max, 0).await;
         let indexed = self.index(partition, segment, Index::Times, decode).await?;
         drop(permit);
         let found = self.scan_for_time(partition, span, from.max(indexed), timestamp_ms).await?;
@@ -172,7 +172,7 @@ impl TieredStorage {
         let mut after: Option<Arc<LoadedWindow>> = None;
         while offset < *end {
             // The search goes through the cache, because the consumer is likely to fetch from the found offset next.
-            let entry = self.cold.cache().window(segment, offset);
+            let entry = self.cache().window(segment, offset);
             let loaded = match entry {
                 Some(loaded) => loaded,
                 None => {
@@ -182,8 +182,12 @@ impl TieredStorage {
                 }
             };
             let searched = loaded.clone();
-            if let Some(found) =
-                self.ports.blocking.run(move || searched.window.find_timestamp(offset, timestamp_ms)).await?
+            if let Some(found) = self
+                .tier
+                .ports
+                .blocking
+                .run(move || searched.window.find_timestamp(offset, timestamp_ms))
+                .await?
             {
                 return Ok(Some(found).filter(|found| found.offset < *end));
             }

@@ -11,9 +11,9 @@ use tiering::RemoteSegment;
 use tokio::time::Instant;
 use types::Offset;
 
+use super::ColdReads;
 use super::cache::{LoadedWindow, SegmentInfo};
 use crate::partition::{Partition, TierError};
-use crate::tiered_storage::TieredStorage;
 
 /// The size of a reader's first window, 1 MiB. While the reader reads sequentially, the size doubles with each window, up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
@@ -38,11 +38,11 @@ fn is_damage(error: &TierError) -> bool {
     matches!(error, TierError::Store(error) if error.cause == Cause::Damaged)
 }
 
-impl TieredStorage {
+impl ColdReads {
     /// The size of the window that follows one of `previous_bytes`, which is 0 for a reader's first window.
     pub(super) fn window_bytes_after(&self, previous_bytes: u64) -> u64 {
-        let config = self.config();
-        let bytes_max = self.cold.cache().fair_window_bytes(config.cache_bytes).min(config.fetch_rate);
+        let config = self.tier.config();
+        let bytes_max = self.cache().fair_window_bytes(config.cache_bytes).min(config.fetch_rate);
         (2 * previous_bytes).min(bytes_max).clamp(WINDOW_BYTES_MIN, WINDOW_BYTES_MAX)
     }
 
@@ -56,11 +56,11 @@ impl TieredStorage {
         after: Option<Arc<LoadedWindow>>,
         window_bytes: u64,
     ) -> Result<Arc<LoadedWindow>, TierError> {
-        let config = self.config();
+        let config = self.tier.config();
         let is_sequential = after.is_some();
         let keep = |loaded| {
             let loaded = Arc::new(LoadedWindow { is_sequential, ..loaded });
-            let evicted = self.cold.cache().insert(loaded.clone(), config.cache_bytes);
+            let evicted = self.cache().insert(loaded.clone(), config.cache_bytes);
             self.close(evicted);
             loaded
         };
@@ -83,7 +83,7 @@ impl TieredStorage {
                 Err(error) if is_damage(&error) => failure = error,
                 Err(error) => return Err(self.invalidate_segment(segment, error)),
             }
-            *self.cold.cache().segment_info(segment) = SegmentInfo::default();
+            *self.cache().segment_info(segment) = SegmentInfo::default();
         }
         Err(failure)
     }
@@ -110,7 +110,7 @@ impl TieredStorage {
             let rest = after.map(|after| after.window.rest()).transpose()?;
             file.append(&[rest.unwrap_or_default().into()]).map(|()| file)
         };
-        let mut file = self.ports.blocking.run(begin).await?;
+        let mut file = self.tier.ports.blocking.run(begin).await?;
         loop {
             let range = position..(position + window_bytes).min(segment.bytes);
             (file, position) = self.transfer(partition, &open, range, file).await?;
@@ -132,15 +132,15 @@ impl TieredStorage {
         range: Range<u64>,
         mut file: WindowFile,
     ) -> Result<(WindowFile, u64), TierError> {
-        self.reads.throttle(range.end - range.start, || self.config().fetch_rate).await;
+        self.reads.throttle(range.end - range.start, || self.tier.config().fetch_rate).await;
         let mut position = range.start;
         // `ready_chunks` polls until the store has to wait, so the next pieces are received while these are written.
         let mut arrived =
-            self.segments.read(open, range, &partition.tier().meter).ready_chunks(PIECES_PER_WRITE_MAX);
+            self.tier.segments.read(open, range, &partition.tier().meter).ready_chunks(PIECES_PER_WRITE_MAX);
         while let Some(pieces) = arrived.next().await {
             let pieces = pieces.into_iter().collect::<Result<Vec<_>, _>>()?;
             position += pieces.iter().map(|piece| piece.len() as u64).sum::<u64>();
-            file = self.ports.blocking.run(move || file.append(&pieces).map(|()| file)).await?;
+            file = self.tier.ports.blocking.run(move || file.append(&pieces).map(|()| file)).await?;
         }
         Ok((file, position))
     }
@@ -156,7 +156,7 @@ impl TieredStorage {
     ) -> Result<LoadedWindow, TierError> {
         let expected = segment.clone();
         let verify = move || file.verify(anchor, |offset| expected.epoch_at(offset));
-        let window = self.ports.blocking.run(verify).await.map_err(|error| match error {
+        let window = self.tier.ports.blocking.run(verify).await.map_err(|error| match error {
             LogError::Corrupt { reason, .. } => damaged(segment, reason),
             error => error.into(),
         })?;
@@ -191,12 +191,13 @@ impl TieredStorage {
         let read = async {
             let open = self.open(partition, segment).await?;
             let meter = &partition.tier().meter;
-            let content = self.segments.index(&open, index, meter).await?;
+            let content = self.tier.segments.index(&open, index, meter).await?;
             // An index without a checksum is verified by downloading it twice and comparing the results. The producer snapshot has a
             // checksum, so one download is enough. The offset index also needs only one download: if it gives a wrong position, the window
             // that is downloaded from that position fails its own verification.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
-            let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
+            let is_sound =
+                is_verified_later || content == self.tier.segments.index(&open, index, meter).await?;
             // The producers of a restored segment are those of another cluster, whose ids this one may give to others.
             let is_foreign = index == Index::Producers && segment.broker == types::NodeId::NONE;
             let content = if is_foreign { storage::only_open_transactions(&content) } else { Some(content) };
@@ -211,7 +212,7 @@ impl TieredStorage {
     /// Removes a segment's manifest and indexes from the cache after an error, so that the next attempt downloads fresh copies. Returns
     /// `error`.
     fn invalidate_segment(&self, segment: &RemoteSegment, error: TierError) -> TierError {
-        *self.cold.cache().segment_info(segment) = SegmentInfo::default();
+        *self.cache().segment_info(segment) = SegmentInfo::default();
         error
     }
 
@@ -220,11 +221,11 @@ impl TieredStorage {
         partition: &Partition,
         segment: &Arc<RemoteSegment>,
     ) -> Result<OpenSegment, TierError> {
-        if let Some(open) = self.cold.cache().segment_info(segment).open.clone() {
+        if let Some(open) = self.cache().segment_info(segment).open.clone() {
             return Ok(open);
         }
-        let open = self.segments.open(segment, &partition.tier().meter).await?;
-        Ok(self.cold.cache().segment_info(segment).open.insert(open).clone())
+        let open = self.tier.segments.open(segment, &partition.tier().meter).await?;
+        Ok(self.cache().segment_info(segment).open.insert(open).clone())
     }
 
     async fn sparse_index(
@@ -232,11 +233,11 @@ impl TieredStorage {
         partition: &Partition,
         segment: &Arc<RemoteSegment>,
     ) -> Result<Arc<SparseIndex>, TierError> {
-        if let Some(index) = self.cold.cache().segment_info(segment).index.clone() {
+        if let Some(index) = self.cache().segment_info(segment).index.clone() {
             return Ok(index);
         }
         let decode = |content: &[u8]| SparseIndex::new(content, segment.start, segment.bytes);
         let index = Arc::new(self.index(partition, segment, Index::Offsets, decode).await?);
-        Ok(self.cold.cache().segment_info(segment).index.insert(index).clone())
+        Ok(self.cache().segment_info(segment).index.insert(index).clone())
     }
 }

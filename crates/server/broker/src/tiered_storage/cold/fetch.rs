@@ -6,13 +6,13 @@ use storage::{IoMode, ReadError};
 use types::Offset;
 
 use super::cache::DownloadRequest;
-use super::span_of;
+use super::{ColdReads, span_of};
 use crate::partition::{
     FetchResult, Isolation, Partition, PartitionRead, PartitionReadError, ReadRequest, Source,
 };
-use crate::tiered_storage::{Counted, TieredStorage};
+use crate::tiered_storage::Counted;
 
-impl TieredStorage {
+impl ColdReads {
     /// Like [`Partition::read`], but also returns remote records that are already downloaded. If the records are not downloaded yet,
     /// requests a download and returns no records. The end of the download wakes the fetches that wait for the partition.
     pub(crate) fn read(
@@ -25,8 +25,11 @@ impl TieredStorage {
             let mut read = partition.read(&request, io_mode)?;
             if read.source == Source::Shared {
                 let offset = request.partition.fetch_offset;
-                self.request_fill(partition.id(), offset);
-                return self.lost_object(partition, offset).map_or(Ok(read), |error| Err(error.into()));
+                self.shared.request_fill(partition.id(), offset);
+                return self
+                    .shared
+                    .lost_object(partition, offset)
+                    .map_or(Ok(read), |error| Err(error.into()));
             }
             if read.source != Source::Tier || request.max_bytes == 0 && !request.first_batch_always {
                 return Ok(read);
@@ -40,7 +43,7 @@ impl TieredStorage {
 
     /// Counts the bytes from remote storage that are sent to a consumer, for the metrics.
     pub(crate) fn note_sent(&self, partition: &Partition, bytes: usize) {
-        self.counts.add(&partition.name().topic, Counted::SentBytes, bytes as u64);
+        self.tier.counts.add(&partition.name().topic, Counted::SentBytes, bytes as u64);
     }
 
     /// Puts the records of a cached window into `read`, or requests the window's download. If compaction has left no record between the
@@ -54,7 +57,7 @@ impl TieredStorage {
     ) -> Result<Option<Offset>, PartitionReadError> {
         let offset = request.partition.fetch_offset;
         let needs_aborted = request.isolation == Isolation::ReadCommitted;
-        let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
+        let span = span_of(partition, &*self.tier.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
         // `span` is the part of the remote segment that matches this replica's log. A read_committed fetch waits until the last stable
         // offset has reached `span.end`, because until then the replica may not know which of the segment's transactions were aborted. The
@@ -66,13 +69,13 @@ impl TieredStorage {
         let download_at =
             |offset, after| DownloadRequest { partition: partition.clone(), offset, needs_aborted, after };
         let found = span.and_then(|span| {
-            let mut cache = self.cold.cache();
+            let mut cache = self.cache();
             let aborted = if needs_aborted { Some(cache.aborted(&span)?) } else { None };
             Some((cache.window(&span.segment, offset)?, aborted, span.end))
         });
         let Some((loaded, aborted, span_end)) = found else {
             self.request_download(download_at(offset, None));
-            return self.cold.cache().failure(partition, offset).map_or(Ok(None), |error| Err(error.into()));
+            return self.cache().failure(partition, offset).map_or(Ok(None), |error| Err(error.into()));
         };
         let end = loaded.offsets.end.min(span_end);
         let sizes = (request.max_bytes, request.first_batch_always);
@@ -81,7 +84,7 @@ impl TieredStorage {
         else {
             return Ok(Some(end).filter(|end| *end <= visible_end));
         };
-        let is_next_due = self.cold.cache().note_read(&loaded, loaded.window.bytes_through(&region));
+        let is_next_due = self.cache().note_read(&loaded, loaded.window.bytes_through(&region));
         if is_next_due && end < partition.log().offsets().local_start {
             self.request_download(download_at(end, Some(loaded)));
         }
@@ -93,10 +96,9 @@ impl TieredStorage {
     }
 
     fn request_download(&self, download: DownloadRequest) {
-        let config = self.config();
-        if self.cold.cache().request_download(download, config.waiting_reads_max + config.reads_max as usize)
-        {
-            self.cold.download_requested.notify_one();
+        let config = self.tier.config();
+        if self.cache().request_download(download, config.waiting_reads_max + config.reads_max as usize) {
+            self.download_requested.notify_one();
         }
     }
 }

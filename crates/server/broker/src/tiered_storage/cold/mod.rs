@@ -10,6 +10,7 @@
 //! | `prefetch` | downloads a second range at the same time, for a fast reader |
 //! | `aborted` | finds the aborted transactions of a remote segment |
 //! | `by_time` | ListOffsets by timestamp |
+//! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
 //! | `whole` | all batches of a segment, for cleanings and recalls |
 //! | `written` | the time of the record at an offset, for the lag of groups |
 
@@ -18,6 +19,7 @@ mod by_time;
 mod cache;
 mod download;
 mod fetch;
+mod follower;
 mod prefetch;
 mod whole;
 mod written;
@@ -34,8 +36,9 @@ use tokio::time::{MissedTickBehavior, interval};
 use types::{Mutex, Offset};
 use waits::TierWork;
 
+use super::context::report;
 use super::ledger_topic::Shard;
-use super::{Counted, TieredStorage};
+use super::{Counted, Limits, SharedStorage, TierContext};
 use crate::partition::{Partition, TierError};
 use cache::{Cache, DownloadRequest};
 
@@ -43,18 +46,16 @@ use cache::{Cache, DownloadRequest};
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 const TIDY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The cache of remote reads, and the signal that wakes [`run`] for a new download.
-#[derive(Debug, Default)]
-pub(super) struct ColdReads {
+/// Reads remote segments through a cache.
+#[derive(Debug)]
+pub struct ColdReads {
+    tier: Arc<TierContext>,
+    shared: Arc<SharedStorage>,
+    pub(super) reads: Limits,
     cache: Mutex<Cache>,
     times: Mutex<written::RecordTimes>,
+    /// Wakes [`run`] for a new download.
     download_requested: Notify,
-}
-
-impl ColdReads {
-    fn cache(&self) -> MutexGuard<'_, Cache> {
-        self.cache.lock()
-    }
 }
 
 /// Runs the requested downloads and removes expired cache entries, until the future is dropped.
@@ -62,7 +63,7 @@ impl ColdReads {
 /// # Panics
 /// If a download panics.
 #[io::boxed]
-pub async fn run(tier: Arc<TieredStorage>) {
+pub async fn run(cold: Arc<ColdReads>) {
     let mut downloads = TaskSet::new();
     let mut ticks = interval(TIDY_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -71,15 +72,15 @@ pub async fn run(tier: Arc<TieredStorage>) {
             biased;
             Some(ended) = downloads.join_next() => ended.expect("a download does not panic"),
             _ = ticks.tick() => {
-                let expired = tier.cold.cache().expire();
-                tier.close(expired);
-                let unused = tier.cold.cache().expire_prefetches();
-                tier.close(unused);
-                tier.cold.times.lock().expire();
+                let expired = cold.cache().expire();
+                cold.close(expired);
+                let unused = cold.cache().expire_prefetches();
+                cold.close(unused);
+                cold.times.lock().expire();
             }
-            () = tier.cold.download_requested.notified() => {
-                for request in tier.cold.cache().take_queued() {
-                    downloads.spawn(tier.clone().load(request));
+            () = cold.download_requested.notified() => {
+                for request in cold.cache().take_queued() {
+                    downloads.spawn(cold.clone().load(request));
                 }
             }
         }
@@ -95,10 +96,19 @@ fn span_of(partition: &Partition, shard: &Shard, offset: Offset) -> Option<Span>
     Lineage { tier: state.ledger.tier(&partition.id()), epochs: &epochs, log_end }.find(offset)
 }
 
-impl TieredStorage {
+impl ColdReads {
+    pub(super) fn new(tier: Arc<TierContext>, shared: Arc<SharedStorage>) -> Self {
+        let (reads, cache, times, download_requested) = Default::default();
+        Self { tier, shared, reads, cache, times, download_requested }
+    }
+
+    fn cache(&self) -> MutexGuard<'_, Cache> {
+        self.cache.lock()
+    }
+
     /// The number of downloads that are queued or running, and the total size of the cached windows.
     pub(crate) fn downloads(&self) -> (usize, u64) {
-        let cache = self.cold.cache();
+        let cache = self.cache();
         (cache.loading(), cache.bytes())
     }
 
@@ -113,7 +123,7 @@ impl TieredStorage {
         let DownloadRequest { partition, offset, .. } = &request;
         let load = || async {
             let span = self.span(partition, *offset).await?;
-            if !self.cold.cache().has_window(&span.segment, *offset) {
+            if !self.cache().has_window(&span.segment, *offset) {
                 self.read_with_backoff(
                     partition,
                     self.download(partition, &span.segment, *offset, request.after.clone(), window_bytes),
@@ -121,7 +131,7 @@ impl TieredStorage {
                 .await?;
             }
             self.note_time(&span.segment, *offset).await;
-            if request.needs_aborted && self.cold.cache().aborted(&span).is_none() {
+            if request.needs_aborted && self.cache().aborted(&span).is_none() {
                 self.read_with_backoff(partition, self.load_aborted(partition, &span)).await?;
             }
             Ok(())
@@ -136,16 +146,16 @@ impl TieredStorage {
         // download.
         let outcome = outcome
             .or_else(|error| if *offset < partition.log().log_start_offset() { Ok(()) } else { Err(error) });
-        self.counts.add(&partition.name().topic, Counted::Reads, 1);
-        self.counts.add(&partition.name().topic, Counted::FailedReads, outcome.is_err().into());
-        Self::report(partition, TierWork::Read, &outcome);
-        self.cold.cache().finish_download(&request, outcome);
-        self.partitions.listeners().delayed_fetches().touch(&partition.id());
+        self.tier.counts.add(&partition.name().topic, Counted::Reads, 1);
+        self.tier.counts.add(&partition.name().topic, Counted::FailedReads, outcome.is_err().into());
+        report(partition, TierWork::Read, &outcome);
+        self.cache().finish_download(&request, outcome);
+        self.tier.partitions.listeners().delayed_fetches().touch(&partition.id());
     }
 
     /// Whether the current ledger has a cleaned segment for `offset`. A cleaning deletes the segments that it has replaced.
     async fn is_replaced(&self, partition: &Partition, offset: Offset) -> bool {
-        let shard = self.ledger.current(partition.id()).await;
+        let shard = self.tier.ledger.current(partition.id()).await;
         shard
             .ok()
             .and_then(|shard| span_of(partition, &shard, offset))
@@ -154,9 +164,9 @@ impl TieredStorage {
 
     /// Like [`span_of`], but if the segment is not found, reads the ledger to its end and searches again.
     async fn span(&self, partition: &Partition, offset: Offset) -> Result<Span, TierError> {
-        match span_of(partition, &*self.ledger.shard(partition.id())?, offset) {
+        match span_of(partition, &*self.tier.ledger.shard(partition.id())?, offset) {
             Some(span) => Ok(span),
-            None => span_of(partition, &*self.ledger.current(partition.id()).await?, offset)
+            None => span_of(partition, &*self.tier.ledger.current(partition.id()).await?, offset)
                 .ok_or(TierError::NoSegment(offset)),
         }
     }
@@ -168,7 +178,7 @@ impl TieredStorage {
         partition: &Partition,
         read: impl Future<Output = Result<T, TierError>>,
     ) -> Result<T, TierError> {
-        let config = self.config();
+        let config = self.tier.config();
         let first = config.backoff.min(PAUSE_MAX);
         let pause_max = config.backoff_max.min(PAUSE_MAX);
         self.reads.backoff.wait(partition.id(), pause_max).await;
@@ -180,7 +190,7 @@ impl TieredStorage {
     /// Drops windows or prefetches on a blocking thread, because closing a large file can be slow.
     fn close(&self, files: Vec<impl Send + 'static>) {
         if !files.is_empty() {
-            self.ports.blocking.spawn(move || drop(files));
+            self.tier.ports.blocking.spawn(move || drop(files));
         }
     }
 }

@@ -16,9 +16,8 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::cache::{BYTES_MIN, DownloadRequest, LoadedWindow, Prefetch};
-use super::span_of;
+use super::{ColdReads, span_of};
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
 
 /// Nothing is prefetched until a reader's windows have grown to this size, so that short reads download little that they do not need.
 const WINDOW_BYTES_MIN: u64 = 8 << 20;
@@ -32,7 +31,7 @@ pub(super) struct PlannedPrefetch {
     result: oneshot::Sender<(WindowFile, u64)>,
 }
 
-impl TieredStorage {
+impl ColdReads {
     /// Decides whether to prefetch the byte range that follows the requested window. `window_bytes` is the size of that window. All
     /// prefetches together take at most half of the cache.
     pub(super) fn plan_prefetch(
@@ -44,10 +43,10 @@ impl TieredStorage {
         let after = after
             .as_ref()
             .filter(|it| window_bytes >= WINDOW_BYTES_MIN && it.verified.elapsed() < READER_DELAY_MAX)?;
-        let segment = span_of(partition, &*self.ledger.shard(partition.id()).ok()?, *offset)?.segment;
+        let segment = span_of(partition, &*self.tier.ledger.shard(partition.id()).ok()?, *offset)?.segment;
         let bytes = self.window_bytes_after(window_bytes);
-        let bytes_max = self.config().cache_bytes.max(BYTES_MIN) / 2;
-        let mut cache = self.cold.cache();
+        let bytes_max = self.tier.config().cache_bytes.max(BYTES_MIN) / 2;
+        let mut cache = self.cache();
         // A window with unexpected offsets is downloaded again from an indexed position, so its end is not known in advance.
         let is_end_known = after.is_continued_by(&segment, *offset) && after.window.surprises().is_none();
         if !is_end_known
@@ -80,10 +79,10 @@ impl TieredStorage {
         room_bytes: u64,
     ) {
         let Some(PlannedPrefetch { open, range, result }) = planned else { return };
-        let _permit = self.reads.acquire_permit(self.config().reads_max, range.end - range.start).await;
+        let _permit = self.reads.acquire_permit(self.tier.config().reads_max, range.end - range.start).await;
         let log = partition.log().clone();
         if !result.is_closed()
-            && let Ok(file) = self.ports.blocking.run(move || log.window_file(room_bytes)).await
+            && let Ok(file) = self.tier.ports.blocking.run(move || log.window_file(room_bytes)).await
             && let Ok(downloaded) = self.transfer(partition, &open, range, file).await
         {
             _ = result.send(downloaded);
@@ -97,11 +96,11 @@ impl TieredStorage {
         after: Arc<LoadedWindow>,
         window_bytes: u64,
     ) -> Option<LoadedWindow> {
-        let prefetch = self.cold.cache().prefetches.remove(&(after.segment, after.next_position))?;
+        let prefetch = self.cache().prefetches.remove(&(after.segment, after.next_position))?;
         let (mut file, end) = prefetch.result.await.ok()?;
         let offset = after.offsets.end;
         let complete = move || file.prepend(&after.window.rest().ok()?).ok()?.then_some(file);
-        let file = self.ports.blocking.run(complete).await?;
+        let file = self.tier.ports.blocking.run(complete).await?;
         let loaded = self.verify(segment, file, offset, end, window_bytes).await.ok()?;
         (loaded.offsets.contains(&offset) && loaded.window.surprises().is_none()).then_some(loaded)
     }

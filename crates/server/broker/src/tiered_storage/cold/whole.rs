@@ -8,14 +8,14 @@ use storage::{AbortedTransaction, Window};
 use tiering::Span;
 use types::Offset;
 
+use super::ColdReads;
 use super::cache::LoadedWindow;
 use crate::partition::{Partition, TierError};
-use crate::tiered_storage::TieredStorage;
 
 /// Works on the next offsets, on a thread that may block. Returns whether it wants more.
 type Visitor<T> = fn(&mut T, &Window, Range<Offset>) -> Result<bool, CleanError>;
 
-impl TieredStorage {
+impl ColdReads {
     /// Downloads a span from the offset `from` on, and passes each window to `visit`. Returns `state`, and whether `visit` has seen all.
     pub(in crate::tiered_storage) async fn each_window<T: Send + 'static>(
         &self,
@@ -31,7 +31,7 @@ impl TieredStorage {
             (offset, after) = (offsets.end, Some(loaded.clone()));
             let work =
                 move || visit(&mut state, &loaded.window, offsets).map(|wants_more| (state, wants_more));
-            (state, wants_more) = self.ports.blocking.run(work).await?;
+            (state, wants_more) = self.tier.ports.blocking.run(work).await?;
         }
         Ok((state, wants_more))
     }
@@ -43,7 +43,7 @@ impl TieredStorage {
         span: &Span,
     ) -> Result<Vec<AbortedTransaction>, TierError> {
         self.read_with_backoff(partition, self.load_aborted(partition, span)).await?;
-        Ok(self.cold.cache().aborted(span).ok_or(CleanError::Overtaken)?.to_vec())
+        Ok(self.cache().aborted(span).ok_or(CleanError::Overtaken)?.to_vec())
     }
 
     #[io::boxed]
@@ -54,7 +54,7 @@ impl TieredStorage {
         offset: Offset,
         after: Option<Arc<LoadedWindow>>,
     ) -> Result<Arc<LoadedWindow>, TierError> {
-        let cached = self.cold.cache().peek(&span.segment, offset);
+        let cached = self.cache().peek(&span.segment, offset);
         let window_bytes = self.window_bytes_after(span.segment.bytes);
         match cached {
             Some(loaded) => Ok(loaded),

@@ -14,9 +14,8 @@ use tokio::time::Instant;
 use types::{Offset, Uuid};
 
 use super::cache::{DownloadRequest, LoadedWindow};
-use super::span_of;
+use super::{ColdReads, span_of};
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
 
 /// How long an offset is remembered after it was last asked for.
 const REMEMBERED: Duration = Duration::from_secs(600);
@@ -46,26 +45,26 @@ fn time_in(loaded: &LoadedWindow, offset: Offset) -> Option<i64> {
     )
 }
 
-impl TieredStorage {
+impl ColdReads {
     /// When the remote record at `offset` was written, in milliseconds since 1970. `None` if the ledger has no segment with this offset.
     /// May wait for a disk.
     pub(crate) fn written_ms(&self, partition: &Arc<Partition>, offset: Offset) -> Option<i64> {
-        let shard = self.ledger.shard(partition.id()).ok()?;
+        let shard = self.tier.ledger.shard(partition.id()).ok()?;
         let segment = span_of(partition, &shard, offset)?.segment;
         let key = (segment.id.id, offset);
-        let earlier = self.cold.times.lock().0.get(&key).copied();
-        let cached = self.cold.cache().peek(&segment, offset);
+        let earlier = self.times.lock().0.get(&key).copied();
+        let cached = self.cache().peek(&segment, offset);
         let exact_ms = earlier.and_then(|(time_ms, _)| time_ms).or_else(|| time_in(&*cached?, offset));
-        self.cold.times.lock().note(key, exact_ms);
+        self.times.lock().note(key, exact_ms);
         if exact_ms.is_some() {
             return exact_ms;
         }
         let request =
             DownloadRequest { partition: partition.clone(), offset, needs_aborted: false, after: None };
         // The places in the queue of downloads are left to consumers.
-        let loading_max = self.config().reads_max as usize;
-        if earlier.is_some() && self.cold.cache().request_download(request, loading_max) {
-            self.cold.download_requested.notify_one();
+        let loading_max = self.tier.config().reads_max as usize;
+        if earlier.is_some() && self.cache().request_download(request, loading_max) {
+            self.download_requested.notify_one();
         }
         let previous = span_of(partition, &shard, Offset(segment.start.0 - 1));
         Some(segment.estimated_time_ms(offset, previous.map(|span| span.segment.max_timestamp_ms)))
@@ -75,9 +74,9 @@ impl TieredStorage {
     /// cache before the next lookup.
     pub(super) async fn note_time(&self, segment: &RemoteSegment, offset: Offset) {
         let key = (segment.id.id, offset);
-        let is_asked = self.cold.times.lock().0.contains_key(&key);
-        let Some(loaded) = self.cold.cache().peek(segment, offset).filter(|_| is_asked) else { return };
-        let time_ms = self.ports.blocking.run(move || time_in(&loaded, offset)).await;
-        self.cold.times.lock().note(key, time_ms);
+        let is_asked = self.times.lock().0.contains_key(&key);
+        let Some(loaded) = self.cache().peek(segment, offset).filter(|_| is_asked) else { return };
+        let time_ms = self.tier.ports.blocking.run(move || time_in(&loaded, offset)).await;
+        self.times.lock().note(key, time_ms);
     }
 }

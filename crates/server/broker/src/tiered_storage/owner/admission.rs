@@ -11,10 +11,10 @@ use protocol::restore_codes::Step;
 use tokio::time::{Instant, sleep, timeout};
 use types::Uuid;
 
+use super::Ownership;
 use crate::leaders::checked;
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::backups::Failed;
+use crate::tiered_storage::Failed;
 
 pub(super) const PAUSE: Duration = Duration::from_millis(200);
 /// How long producers wait for a store or a controller that fails.
@@ -26,32 +26,33 @@ const LEAP_MIN: i32 = 24;
 /// A controller of Kafka never raises epochs.
 const LEAP_ATTEMPTS: u32 = 3;
 
-impl TieredStorage {
+impl Ownership {
     /// Fences the topic of a log that is opened at the start.
     pub(in crate::tiered_storage) fn await_owner(&self, partition: &Partition) {
-        if self.has_backups()
-            && self.ownership.known().is_none()
-            && !self.ownership.has_started.load(Ordering::Relaxed)
-        {
-            self.partitions.context().bucket.with_fence(|it| it.unconfirmed.insert(partition.id().topic_id));
+        if self.tier.has_backups() && self.known().is_none() && !self.has_started.load(Ordering::Relaxed) {
+            self.tier
+                .partitions
+                .context()
+                .bucket
+                .with_fence(|it| it.unconfirmed.insert(partition.id().topic_id));
         }
     }
 
     pub(in crate::tiered_storage) fn has_unconfirmed_topics(&self) -> bool {
-        self.partitions.context().bucket.with_fence(|it| !it.unconfirmed.is_empty())
+        self.tier.partitions.context().bucket.with_fence(|it| !it.unconfirmed.is_empty())
     }
 
     /// Ends when no topic waits.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn admit_topics(&self) {
-        self.ownership.has_started.store(true, Ordering::Relaxed);
-        let gate = &self.partitions.context().bucket;
-        let at_start = self.partitions.metadata().image();
+    pub async fn admit_topics(&self) {
+        self.has_started.store(true, Ordering::Relaxed);
+        let gate = &self.tier.partitions.context().bucket;
+        let at_start = self.tier.partitions.metadata().image();
         let began = Instant::now();
         let mut attempts_left = LEAP_ATTEMPTS;
         // Each successful look sets the fence anew.
         while self.has_unconfirmed_topics() {
-            let patience = if self.ownership.awaits_ledger() { LEDGER_PATIENCE } else { PATIENCE };
+            let patience = if self.awaits_ledger() { LEDGER_PATIENCE } else { PATIENCE };
             let Some(id) = (began.elapsed() >= patience).then(|| self.led_unconfirmed_topic()).flatten()
             else {
                 sleep(PAUSE).await;
@@ -77,7 +78,7 @@ impl TieredStorage {
 
     /// Fences a cluster that cannot look, and whose ledger says that it was replaced: revoking its rights must not open it again.
     pub(super) fn recall_replacement(&self) -> bool {
-        let was_replaced = self.ownership.known().is_none() && self.last_stamp() == Some(super::REPLACED);
+        let was_replaced = self.known().is_none() && self.last_stamp() == Some(super::REPLACED);
         if was_replaced {
             self.publish(Standing::Replaced(Replacement::Remembered));
         }
@@ -85,29 +86,25 @@ impl TieredStorage {
     }
 
     fn led_unconfirmed_topic(&self) -> Option<Uuid> {
-        let metadata = self.partitions.metadata();
+        let metadata = self.tier.partitions.metadata();
         let image = metadata.image();
         let is_led =
             |topic: &TopicImage| topic.partitions.values().any(|it| it.leader == Some(metadata.node_id()));
         let unconfirmed: Vec<_> =
-            self.partitions.context().bucket.with_fence(|it| it.unconfirmed.iter().copied().collect());
+            self.tier.partitions.context().bucket.with_fence(|it| it.unconfirmed.iter().copied().collect());
         unconfirmed.into_iter().find(|id| image.topics.by_id(*id).is_some_and(|it| is_led(it)))
     }
 
     /// The leap counts from the start of this broker, so those of brokers that start together do not add up.
     async fn leap_epochs(&self, id: Uuid, at_start: Option<&TopicImage>) -> Result<(), Failed> {
         let epochs = at_start.into_iter().flat_map(|it| it.partitions.values()).map(|it| it.leader_epoch.0);
-        let leap = LEAP_MIN + self.ports.entropy.below(LEAP_MIN as u64) as i32;
+        let leap = LEAP_MIN + self.tier.ports.entropy.below(LEAP_MIN as u64) as i32;
         timeout(PATIENCE, self.raise_epochs(id, epochs.fold(0, i32::max).saturating_add(leap))).await?
     }
 
     /// Raises the leader epochs of a topic to at least this one.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn raise_epochs(
-        &self,
-        topic_id: Uuid,
-        leader_epoch: i32,
-    ) -> Result<(), Failed> {
+    pub async fn raise_epochs(&self, topic_id: Uuid, leader_epoch: i32) -> Result<(), Failed> {
         let is_lower = |image: &MetadataImage| {
             image
                 .topics
@@ -120,8 +117,8 @@ impl TieredStorage {
             leader_epoch,
             ..Default::default()
         };
-        while is_lower(&*self.current_image().await?) {
-            checked(self.controller.call(&request, PATIENCE).await?.error_code)?;
+        while is_lower(&*self.tier.current_image().await?) {
+            checked(self.tier.controller.call(&request, PATIENCE).await?.error_code)?;
         }
         Ok(())
     }

@@ -10,15 +10,14 @@ use remote_storage::{Cause, StoreError};
 use tokio::time::{Instant, sleep, timeout};
 use types::Offset;
 
-use super::Memory;
 use super::markers::{self, ANSWER, ANSWER_WAIT, CLAIM};
-use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::backups::savers;
+use super::{Memory, Ownership};
+use crate::tiered_storage::savers;
 
 const PAUSE: Duration = Duration::from_millis(500);
 const PEER_WAIT: Duration = Duration::from_secs(5);
 
-impl TieredStorage {
+impl Ownership {
     /// Looks, and the first time makes sure that no twin runs.
     #[io::boxed]
     pub(super) async fn settle(&self, memory: &mut Memory) -> Result<Standing, StoreError> {
@@ -29,7 +28,7 @@ impl TieredStorage {
             looked => looked,
         };
         memory.failure = settled.clone().err().map(|error| (Instant::now(), error));
-        self.ownership.standing.send_modify(|standing| _ = standing.get_or_insert(None));
+        self.standing.send_modify(|standing| _ = standing.get_or_insert(None));
         settled
     }
 
@@ -41,8 +40,8 @@ impl TieredStorage {
     ) -> Result<Standing, StoreError> {
         let may_run = |marker: &&Marker| !marker.is_stopped && marker.metadata_offset < self.registration().0;
         if let Some(stamp) = memory.marker.as_ref().filter(may_run).map(|it| it.id) {
-            let claim = Marker { id: *memory.claim.insert(self.ports.new_id()), ..Default::default() };
-            match markers::write(&self.segments, markers::id(memory.source, CLAIM), &claim).await {
+            let claim = Marker { id: *memory.claim.insert(self.tier.ports.new_id()), ..Default::default() };
+            match markers::write(&self.tier.segments, markers::id(memory.source, CLAIM), &claim).await {
                 // Only deletions can make room.
                 Err(error) if error.cause == Cause::Full => {}
                 written => written?,
@@ -53,7 +52,8 @@ impl TieredStorage {
                 standing = self.look(memory).await?;
             }
             if memory.marker.as_ref().is_some_and(|it| it.id == stamp)
-                && markers::read(&self.segments, markers::id(memory.source, ANSWER)).await? == Some(claim)
+                && markers::read(&self.tier.segments, markers::id(memory.source, ANSWER)).await?
+                    == Some(claim)
             {
                 return Err(Cause::Other.because(
                     "an owner runs, and cannot write the stamp that tells whether it is this cluster",
@@ -71,11 +71,9 @@ impl TieredStorage {
     #[io::boxed]
     pub(super) async fn look(&self, memory: &mut Memory) -> Result<Standing, StoreError> {
         let (began, source) = (Instant::now(), memory.source);
-        let [adoption, marker] = markers::read_standing(&self.segments, source).await?;
-        self.ownership.has_read_marker.store(true, Ordering::Relaxed);
-        self.ownership
-            .chains_from_ms
-            .fetch_max(marker.as_ref().map_or(0, |it| it.chains_from_ms), Ordering::Relaxed);
+        let [adoption, marker] = markers::read_standing(&self.tier.segments, source).await?;
+        self.has_read_marker.store(true, Ordering::Relaxed);
+        self.chains_from_ms.fetch_max(marker.as_ref().map_or(0, |it| it.chains_from_ms), Ordering::Relaxed);
         let standing = match (adoption, &marker, memory.looked) {
             (Some(adoption), ..) => Standing::Replaced(Replacement::Adopted(adoption.id)),
             (None, None, None | Some((_, Standing::Replaced(Replacement::OtherStore(_))))) => {
@@ -95,7 +93,7 @@ impl TieredStorage {
         };
         if memory.looked.is_none() || standing != Standing::Owner {
             let was_stopped = standing == Standing::Owner && marker.as_ref().is_some_and(|it| it.is_stopped);
-            self.ownership.was_stopped.store(was_stopped, Ordering::Relaxed);
+            self.was_stopped.store(was_stopped, Ordering::Relaxed);
         }
         if memory.marker.is_some() && marker.is_none() {
             tracing::error!(
@@ -112,15 +110,19 @@ impl TieredStorage {
     /// A store without an owner marker is new, emptied, or a mistake in this broker's settings.
     #[io::boxed]
     async fn judge_unmarked(&self) -> Result<Standing, StoreError> {
-        let metadata = self.partitions.metadata();
-        let store = self.segments.settings().url();
+        let metadata = self.tier.partitions.metadata();
+        let store = self.tier.segments.settings().url();
         for node in savers(&metadata.image()).into_iter().filter(|it| *it != metadata.node_id()) {
-            let answer = timeout(PEER_WAIT, self.ask(node, &BackupRequest::default())).await;
+            let answer = timeout(PEER_WAIT, self.tier.ask(node, &BackupRequest::default())).await;
             if matches!(answer, Ok(Ok(it)) if it.error_code == 0 && it.faults.is_empty() && it.store != store)
             {
                 // Before the first stamp, the marker is also missing in one directory that is mounted at different paths.
-                let shards = self.ledger.shards().map_err(|error| Cause::Other.because(error))?;
-                self.ledger.read_to_end(&shards[0]).await.map_err(|error| Cause::Other.because(error))?;
+                let shards = self.tier.ledger.shards().map_err(|error| Cause::Other.because(error))?;
+                self.tier
+                    .ledger
+                    .read_to_end(&shards[0])
+                    .await
+                    .map_err(|error| Cause::Other.because(error))?;
                 if self.last_stamp().is_some() {
                     return Ok(Standing::Replaced(Replacement::OtherStore(node)));
                 }
@@ -130,20 +132,20 @@ impl TieredStorage {
     }
 
     async fn judge(&self, marker: &Marker) -> Result<Standing, String> {
-        let shards = self.ledger.shards().map_err(|error| error.to_string())?;
+        let shards = self.tier.ledger.shards().map_err(|error| error.to_string())?;
         let has_stamp = || shards[0].state().stamps.contains(&marker.id);
         if !has_stamp() {
-            self.ledger.read_to_end(&shards[0]).await.map_err(|error| error.to_string())?;
+            self.tier.ledger.read_to_end(&shards[0]).await.map_err(|error| error.to_string())?;
         }
         let mut ledger_ends = Vec::new();
         for (shard, end) in shards.iter().zip(&marker.ledger_ends) {
             let is_read = shard.state().next.0 >= *end;
-            let is_read = is_read || self.ledger.read_to_end(shard).await.is_ok();
+            let is_read = is_read || self.tier.ledger.read_to_end(shard).await.is_ok();
             ledger_ends.push(is_read.then(|| shard.state().next));
         }
-        let metadata = self.partitions.metadata();
+        let metadata = self.tier.partitions.metadata();
         let applied = || metadata.image().provenance.offset;
-        if applied().0 < marker.metadata_offset && !metadata.catch_up(&self.controller).await {
+        if applied().0 < marker.metadata_offset && !metadata.catch_up(&self.tier.controller).await {
             return Err("no controller answers".to_owned());
         }
         let registrations: Vec<_> =
@@ -167,11 +169,7 @@ impl TieredStorage {
 
     /// The offset at which the metadata log has this process.
     fn registration(&self) -> Offset {
-        let metadata = self.partitions.metadata();
+        let metadata = self.tier.partitions.metadata();
         Offset(metadata.image().cluster.broker(metadata.node_id()).map_or(i64::MAX, |it| it.epoch.0))
-    }
-
-    pub(in crate::tiered_storage) fn is_only_broker(&self) -> bool {
-        self.partitions.metadata().image().cluster.brokers().count() == 1
     }
 }

@@ -17,26 +17,30 @@ use types::Uuid;
 
 use crate::tiered_storage::requests::retried;
 
-pub(in crate::tiered_storage) const OWNER: &str = "owner";
-pub(in crate::tiered_storage) const CLAIM: &str = "claim";
-pub(in crate::tiered_storage) const ANSWER: &str = "answer";
-pub(in crate::tiered_storage) const ADOPTION: &str = "adoption";
-pub(in crate::tiered_storage) const RESTORE: &str = "restore";
+/// The owner's latest stamp.
+pub const OWNER: &str = "owner";
+/// Asks whether an owner runs.
+pub const CLAIM: &str = "claim";
+/// The owner's response to a claim.
+pub const ANSWER: &str = "answer";
+/// Names the new owner.
+pub const ADOPTION: &str = "adoption";
+/// The prefix of the markers that list what a restore could not restore.
+pub const RESTORE: &str = "restore";
 const PROBE: &str = "probe";
 /// How often a source looks for a claim.
-pub(in crate::tiered_storage) const CLAIM_INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const CLAIM_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a claim waits for its answer.
-pub(in crate::tiered_storage) const ANSWER_WAIT: Duration = CLAIM_INTERVAL.saturating_mul(3);
+pub const ANSWER_WAIT: Duration = CLAIM_INTERVAL.saturating_mul(3);
 
-pub(in crate::tiered_storage) fn id(source: Uuid, name: &str) -> ParcelId {
+/// The object of a marker.
+pub fn id(source: Uuid, name: &str) -> ParcelId {
     ParcelId { kind: ParcelKind::Marker, source, name: name.to_owned() }
 }
 
+/// Reads a marker; `None` if it is missing.
 #[io::boxed]
-pub(in crate::tiered_storage) async fn read(
-    store: &RemoteSegments,
-    id: ParcelId,
-) -> Result<Option<Marker>, StoreError> {
+pub async fn read(store: &RemoteSegments, id: ParcelId) -> Result<Option<Marker>, StoreError> {
     Ok(peek(store, id).await?.flatten())
 }
 
@@ -77,21 +81,15 @@ async fn peek(store: &RemoteSegments, id: ParcelId) -> Result<Option<Option<Mark
     }
 }
 
+/// Writes or replaces a marker.
 #[io::boxed]
-pub(in crate::tiered_storage) async fn write(
-    store: &RemoteSegments,
-    id: ParcelId,
-    marker: &Marker,
-) -> Result<(), StoreError> {
+pub async fn write(store: &RemoteSegments, id: ParcelId, marker: &Marker) -> Result<(), StoreError> {
     store.put_parcel(id, vec![backup::encode(marker).expect("the strings of a marker are short")]).await
 }
 
 /// `own`, and after it the sources whose objects it has adopted, also through others.
 #[io::boxed]
-pub(in crate::tiered_storage) async fn with_predecessors(
-    store: &RemoteSegments,
-    own: Uuid,
-) -> Result<Vec<Uuid>, StoreError> {
+pub async fn with_predecessors(store: &RemoteSegments, own: Uuid) -> Result<Vec<Uuid>, StoreError> {
     let (mut adoptions, mut sources) = (Vec::new(), vec![own]);
     for listed in retried(|| store.list_parcels(ParcelKind::Marker, None)).await? {
         if listed.id.name == ADOPTION {

@@ -11,9 +11,10 @@
 
 mod admission;
 mod look;
-pub(super) mod markers;
+pub mod markers;
 mod stamp_driver;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
 
@@ -24,7 +25,7 @@ use tokio::sync::{MutexGuard, watch};
 use tokio::time::Instant;
 use types::Uuid;
 
-use super::TieredStorage;
+use super::{Catalogs, TierContext};
 
 /// How long a broker relies on its last look at the markers.
 const LEASE: Duration = Duration::from_secs(5);
@@ -34,8 +35,11 @@ const DOUBT_MS: i64 = 7 * 24 * 3_600_000;
 const REPLACED: Uuid = Uuid::from_halves(0, 2);
 pub(super) const FORGETFUL: &str = "the metadata have lost their latest changes, so a missing topic may never have been deleted; check the topics and their retention, and run: milena backup --take-over";
 
-#[derive(Debug, Default)]
-pub(super) struct Ownership {
+/// Whether this cluster owns its objects in the store.
+#[derive(Debug)]
+pub struct Ownership {
+    tier: Arc<TierContext>,
+    catalogs: Arc<Catalogs>,
     /// Held during a look or a stamp.
     memory: tokio::sync::Mutex<Memory>,
     /// `None` until a look has ended, and `Some(None)` until one has succeeded.
@@ -66,8 +70,14 @@ struct Memory {
 }
 
 impl Ownership {
+    pub(super) fn new(tier: Arc<TierContext>, catalogs: Arc<Catalogs>) -> Self {
+        let (memory, standing, was_stopped, has_started, has_read_marker, chains_from_ms) =
+            Default::default();
+        Self { tier, catalogs, memory, standing, was_stopped, has_started, has_read_marker, chains_from_ms }
+    }
+
     /// The result of the last successful look.
-    pub(super) fn known(&self) -> Option<Standing> {
+    pub fn known(&self) -> Option<Standing> {
         self.standing.borrow().flatten()
     }
 
@@ -77,7 +87,7 @@ impl Ownership {
     }
 
     /// Chains that began earlier may be of another history, or gone. The owner marker keeps this time.
-    pub(super) fn chains_from_ms(&self) -> i64 {
+    pub fn chains_from_ms(&self) -> i64 {
         self.chains_from_ms.load(Ordering::Relaxed)
     }
 
@@ -90,17 +100,15 @@ impl Ownership {
     pub(super) async fn looked(&self) {
         _ = self.standing.subscribe().wait_for(Option::is_some).await;
     }
-}
 
-impl TieredStorage {
     /// Why this cluster is not the owner, as far as it is known.
-    pub(super) fn replacement(&self) -> Option<Replacement> {
-        self.ownership.known()?.replacement()
+    pub fn replacement(&self) -> Option<Replacement> {
+        self.known()?.replacement()
     }
 
     /// Fails if this cluster may not write to the store, or if the store does not tell. After a crash, the first call takes seconds.
     #[io::boxed]
-    pub(super) async fn check_owner(&self) -> Result<Standing, StoreError> {
+    pub async fn check_owner(&self) -> Result<Standing, StoreError> {
         let asked_at = Instant::now();
         let Some(mut memory) = self.owner_memory().await else { return Ok(Standing::Owner) };
         // Those who have waited for a failing look do not repeat it one after another, and a store that is away gets few requests.
@@ -123,15 +131,15 @@ impl TieredStorage {
     /// Like [`Self::check_owner`] for objects with new names. Any earlier look is enough: a store that takes objects but gives none must not
     /// fill the disks. Without one, a restore could take a stranger's segment for the newest.
     #[io::boxed]
-    pub(super) async fn check_not_replaced(&self) -> Result<(), StoreError> {
+    pub async fn check_not_replaced(&self) -> Result<(), StoreError> {
         let checked = self.check_owner().await;
-        self.ownership.known().map_or(checked, allowed).map(drop)
+        self.known().map_or(checked, allowed).map(drop)
     }
 
     /// `None` without a ledger, and for the format that cannot be restored.
     async fn owner_memory(&self) -> Option<MutexGuard<'_, Memory>> {
-        let source = self.source_id().filter(|_| self.has_backups())?;
-        let mut memory = self.ownership.memory.lock().await;
+        let source = self.tier.source_id().filter(|_| self.tier.has_backups())?;
+        let mut memory = self.memory.lock().await;
         if memory.source != source {
             *memory = Memory { source, ..Memory::default() };
         }
@@ -139,18 +147,18 @@ impl TieredStorage {
     }
 
     fn last_stamp(&self) -> Option<Uuid> {
-        self.ledger.shards().ok()?[0].state().stamps.back().copied()
+        self.tier.ledger.shards().ok()?[0].state().stamps.back().copied()
     }
 
     /// Each partition begins a chain that replaces none.
     fn archive_anew(&self) {
-        self.ownership.chains_from_ms.fetch_max(self.after_last_catalog_ms(), Ordering::Relaxed);
+        self.chains_from_ms.fetch_max(self.catalogs.after_last_catalog_ms(), Ordering::Relaxed);
     }
 
     /// Acts on the result of a look.
     fn publish(&self, standing: Standing) {
-        let earlier = self.ownership.standing.send_replace(Some(Some(standing))).flatten();
-        let since_take_over_ms = self.ports.clock.now_ms().saturating_sub(self.ownership.chains_from_ms());
+        let earlier = self.standing.send_replace(Some(Some(standing))).flatten();
+        let since_take_over_ms = self.tier.ports.clock.now_ms().saturating_sub(self.chains_from_ms());
         match (earlier.and_then(Standing::replacement), standing.replacement()) {
             (None, Some(reason)) => {
                 tracing::error!(code = "remote-storage", %reason, "this cluster does not own its objects: it changes none, and takes no records for them")
@@ -161,20 +169,26 @@ impl TieredStorage {
                 if reason != Replacement::Overtaken {
                     self.archive_anew();
                 }
-                self.backups.forget_problems();
+                self.tier.problems.forget();
                 self.doubt_logs();
             }
             // The cluster may have ended before its logs had gone on from the store.
             (None, None) if earlier.is_none() && since_take_over_ms < DOUBT_MS => self.doubt_logs(),
             _ => {}
         }
-        let replaced = standing.replacement().map(|it| (it, self.selection()));
-        self.partitions.context().bucket.with_fence(|fence| {
+        let replaced = standing.replacement().map(|it| (it, self.tier.selection()));
+        self.tier.partitions.context().bucket.with_fence(|fence| {
             fence.replaced = replaced;
             fence.unconfirmed.clear();
         });
         let deletes = if standing == Standing::Forgetful { Err(FORGETFUL.into()) } else { Ok(()) };
-        self.backups.note("nothing is deleted from the store", deletes);
+        self.tier.problems.note("nothing is deleted from the store", deletes);
+    }
+
+    /// After a take-over, any log may be older than the store.
+    fn doubt_logs(&self) {
+        self.tier.partitions.all().iter().filter(|it| self.tier.may_be_saved(it)).for_each(|it| it.doubt());
+        self.tier.partitions.context().bucket.held.notify_one();
     }
 }
 

@@ -11,25 +11,25 @@ use tokio::time::{Instant, sleep, timeout};
 use types::Uuid;
 
 use super::markers::{self, ANSWER, CLAIM, CLAIM_INTERVAL, OWNER};
-use super::{LEASE, Memory, REPLACED, admission, allowed};
-use crate::tiered_storage::TieredStorage;
+use super::{LEASE, Memory, Ownership, REPLACED, admission, allowed};
 
 /// The shortest time between regular stamps, and so the age from which a snapshot is known as outdated.
 const STAMP_INTERVAL: Duration = Duration::from_secs(10);
 
-impl TieredStorage {
+impl Ownership {
     /// Runs until the future is dropped.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn keep_ownership(&self) {
+    pub async fn keep_ownership(&self) {
         let (mut tried_at, mut stamped_changes) = (Instant::now(), 0);
         loop {
-            self.partitions.metadata().until(|| self.ledger.exists()).await;
+            self.tier.partitions.metadata().until(|| self.tier.ledger.exists()).await;
             match self.check_owner().await {
                 Ok(_) => {
-                    self.backups.note("the owner marker cannot be read", Ok(()));
+                    self.tier.problems.note("the owner marker cannot be read", Ok(()));
                     // Copies report what is wrong with the store.
                     _ = self.answer_claim().await;
                     let changes = self
+                        .tier
                         .ledger
                         .shards()
                         .iter()
@@ -47,7 +47,7 @@ impl TieredStorage {
                 }
                 Err(error) if error.cause == Cause::Damaged => {
                     let reason = format!("{error}; milena backup --take-over writes a new one");
-                    self.backups.note("the owner marker cannot be read", Err(reason.into()));
+                    self.tier.problems.note("the owner marker cannot be read", Err(reason.into()));
                 }
                 Err(_)
                     if matches!(
@@ -60,16 +60,16 @@ impl TieredStorage {
                 Err(error) if error.cause == Cause::Other => {}
                 Err(_) => _ = self.recall_replacement(),
             }
-            let is_urgent = self.ownership.awaits_ledger() && tried_at.elapsed() < admission::LEDGER_PATIENCE;
+            let is_urgent = self.awaits_ledger() && tried_at.elapsed() < admission::LEDGER_PATIENCE;
             sleep(if is_urgent { admission::PAUSE } else { CLAIM_INTERVAL }).await;
         }
     }
 
     /// Shared objects leave no trace in the ledger, so a cluster that may write them stamps all the time.
     async fn is_stamp_due(&self, has_ledger_changed: bool) -> bool {
-        let image = self.partitions.metadata().image();
-        let is_outdated = |it: &Marker| it.chains_from_ms < self.ownership.chains_from_ms();
-        self.is_keeper(&image) && (has_ledger_changed || image.features.level(DISKLESS_FEATURE) > 0)
+        let image = self.tier.partitions.metadata().image();
+        let is_outdated = |it: &Marker| it.chains_from_ms < self.chains_from_ms();
+        self.tier.is_keeper(&image) && (has_ledger_changed || image.features.level(DISKLESS_FEATURE) > 0)
             || self.last_stamp() == Some(REPLACED)
             || self
                 .owner_memory()
@@ -78,13 +78,13 @@ impl TieredStorage {
     }
 
     async fn answer_claim(&self) -> Result<(), StoreError> {
-        let source = self.source_id().unwrap_or_default();
-        let Some(claim) = markers::read(&self.segments, markers::id(source, CLAIM)).await? else {
+        let source = self.tier.source_id().unwrap_or_default();
+        let Some(claim) = markers::read(&self.tier.segments, markers::id(source, CLAIM)).await? else {
             return Ok(());
         };
         if let Some(mut memory) = self.owner_memory().await.filter(|it| it.claim != Some(claim.id)) {
             let standing = allowed(self.look(&mut memory).await?)?;
-            markers::write(&self.segments, markers::id(source, ANSWER), &claim).await?;
+            markers::write(&self.tier.segments, markers::id(source, ANSWER), &claim).await?;
             memory.claim = Some(claim.id);
             self.write_stamp(&mut memory, standing, false).await?;
         }
@@ -93,7 +93,7 @@ impl TieredStorage {
 
     /// Makes all earlier copies of the disks known as outdated.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn stamp(&self) -> Result<(), StoreError> {
+    pub async fn stamp(&self) -> Result<(), StoreError> {
         let Some(mut memory) = self.owner_memory().await else { return Ok(()) };
         let standing = allowed(self.settle(&mut memory).await?)?;
         self.write_stamp(&mut memory, standing, false).await
@@ -101,21 +101,18 @@ impl TieredStorage {
 
     /// The last stamp of this process. After that of an only broker, the next start need not ask for a twin.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn stamp_at_stop(&self) -> Result<(), StoreError> {
+    pub async fn stamp_at_stop(&self) -> Result<(), StoreError> {
         let Some(mut memory) = self.owner_memory().await.filter(|it| it.is_settled && it.failure.is_none())
         else {
             return Ok(());
         };
         let standing = allowed(self.look(&mut memory).await?)?;
-        self.write_stamp(&mut memory, standing, self.is_only_broker()).await
+        self.write_stamp(&mut memory, standing, self.tier.is_only_broker()).await
     }
 
     /// Makes this cluster the owner, whatever the owner marker says.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn stamp_as_new_owner(
-        &self,
-        standing: Standing,
-    ) -> Result<(), StoreError> {
+    pub async fn stamp_as_new_owner(&self, standing: Standing) -> Result<(), StoreError> {
         let Some(mut memory) = self.owner_memory().await else { return Ok(()) };
         (memory.marker, memory.is_settled) = (None, true);
         if self.replacement().is_some() {
@@ -131,9 +128,10 @@ impl TieredStorage {
         if self.last_stamp() == Some(id) {
             return Ok(());
         }
-        let shards = self.ledger.shards().map_err(|error| Cause::Other.because(error))?;
-        let stamp = Event::stamp(id, self.partitions.metadata().node_id(), self.ports.clock.now_ms());
-        let written = timeout(LEASE / 2, self.ledger.write(&shards[0], vec![stamp])).await;
+        let shards = self.tier.ledger.shards().map_err(|error| Cause::Other.because(error))?;
+        let stamp =
+            Event::stamp(id, self.tier.partitions.metadata().node_id(), self.tier.ports.clock.now_ms());
+        let written = timeout(LEASE / 2, self.tier.ledger.write(&shards[0], vec![stamp])).await;
         written
             .unwrap_or_else(|_| Err(shards[0].failed("it takes no record".to_owned())))
             .map_err(|error| Cause::Other.because(error))
@@ -147,9 +145,11 @@ impl TieredStorage {
         standing: Standing,
         is_stopped: bool,
     ) -> Result<(), StoreError> {
-        let (metadata, id) =
-            (self.partitions.metadata(), *memory.unpublished.get_or_insert_with(|| self.ports.new_id()));
-        let shards = self.ledger.shards().map_err(|error| Cause::Other.because(error))?;
+        let (metadata, id) = (
+            self.tier.partitions.metadata(),
+            *memory.unpublished.get_or_insert_with(|| self.tier.ports.new_id()),
+        );
+        let shards = self.tier.ledger.shards().map_err(|error| Cause::Other.because(error))?;
         self.stamp_ledger(id).await?;
         let marked = |index: usize| {
             memory.marker.as_ref().and_then(|it| it.ledger_ends.get(index).copied()).unwrap_or(0)
@@ -166,10 +166,10 @@ impl TieredStorage {
             incarnations: image.cluster.brokers().map(|it| it.incarnation_id).collect(),
             is_stopped,
             has_lost_metadata: standing == Standing::Forgetful,
-            chains_from_ms: self.ownership.chains_from_ms(),
+            chains_from_ms: self.chains_from_ms(),
             ..Default::default()
         };
-        markers::write(&self.segments, markers::id(memory.source, OWNER), &marker).await?;
+        markers::write(&self.tier.segments, markers::id(memory.source, OWNER), &marker).await?;
         (memory.marker, memory.unpublished) = (Some(marker), None);
         Ok(())
     }

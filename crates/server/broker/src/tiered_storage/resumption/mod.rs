@@ -15,22 +15,31 @@ mod resume_driver;
 mod saved;
 mod transactions;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use backup::restore_of;
-use config::INTERNAL_TOPICS;
 use metadata::{MetadataImage, PartitionImage};
 use tokio::time::{Instant, sleep};
 use types::Offset;
 
-use super::TieredStorage;
+use super::{Catalogs, ColdReads, Ownership, TierContext};
 use crate::partition::Partition;
 
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long the start of a broker waits for its held logs.
 const START_WAIT: Duration = Duration::from_secs(2);
 
-impl TieredStorage {
+/// Holds the logs that may have lost records, and refills them from the store.
+#[derive(Debug)]
+pub struct Resumption {
+    pub(super) tier: Arc<TierContext>,
+    pub(super) ownership: Arc<Ownership>,
+    pub(super) catalogs: Arc<Catalogs>,
+    pub(super) cold: Arc<ColdReads>,
+}
+
+impl Resumption {
     /// Holds or fences a log that has just been opened, if the store may know more about it. Returns whether it is held.
     pub(crate) fn guard_opened(
         &self,
@@ -38,7 +47,7 @@ impl TieredStorage {
         partition: &Partition,
         state: &PartitionImage,
     ) -> bool {
-        if restore_of(image, &partition.name().topic).is_some() || !self.may_be_saved(partition) {
+        if restore_of(image, &partition.name().topic).is_some() || !self.tier.may_be_saved(partition) {
             return false;
         }
         let is_alone = state.replicas.len() == 1 || partition.log().log_end_offset() == Offset(0);
@@ -48,17 +57,13 @@ impl TieredStorage {
         if is_alone && !is_new {
             partition.hold();
         }
-        if partition.is_held() || partition.log().is_tiered() || self.selection().has(&partition.name().topic)
+        if partition.is_held()
+            || partition.log().is_tiered()
+            || self.tier.selection().has(&partition.name().topic)
         {
-            self.await_owner(partition);
+            self.ownership.await_owner(partition);
         }
         partition.is_held()
-    }
-
-    /// After a take-over, any log may be older than the store.
-    pub(super) fn doubt_logs(&self) {
-        self.partitions.all().iter().filter(|it| self.may_be_saved(it)).for_each(|it| it.doubt());
-        self.partitions.context().bucket.held.notify_one();
     }
 
     /// Waits for a moment until the logs that this broker leads are compared with the store.
@@ -66,32 +71,19 @@ impl TieredStorage {
     pub async fn await_held_logs(&self) {
         let began = Instant::now();
         let is_waiting = || {
-            self.partitions.all().iter().any(|it| it.held_epoch().is_some())
-                || self.is_only_broker() && self.has_unconfirmed_topics()
+            self.tier.partitions.all().iter().any(|it| it.held_epoch().is_some())
+                || self.tier.is_only_broker() && self.ownership.has_unconfirmed_topics()
         };
         while began.elapsed() < START_WAIT && is_waiting() {
             sleep(PAUSE / 20).await;
         }
     }
 
-    fn may_be_saved(&self, partition: &Partition) -> bool {
-        self.ledger.exists()
-            && (partition.log().is_tiered() || self.may_be_archived(partition))
-            && !INTERNAL_TOPICS.contains(&&*partition.name().topic)
-    }
-
-    /// The state of the registry and of Connect is in compacted topics.
-    fn may_be_archived(&self, partition: &Partition) -> bool {
-        self.has_backups()
-            && (partition.log().config().cleanup_policy.compact
-                || self.selection().has(&partition.name().topic))
-    }
-
     fn has_loss(&self, partition: &Partition) -> bool {
-        self.partitions.context().bucket.gone.lock().contains(&partition.id())
+        self.tier.partitions.context().bucket.gone.lock().contains(&partition.id())
     }
 
     fn note_loss(&self, partition: &Partition) {
-        self.partitions.context().bucket.gone.lock().insert(partition.id());
+        self.tier.partitions.context().bucket.gone.lock().insert(partition.id());
     }
 }

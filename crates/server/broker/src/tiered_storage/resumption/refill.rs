@@ -11,10 +11,10 @@ use tiering::Lineage;
 use tokio::sync::Semaphore;
 use types::{LeaderEpoch, Offset};
 
+use super::Resumption;
 use super::saved::{Pieces, Saved};
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::backups::Failed;
+use crate::tiered_storage::Failed;
 use crate::tiered_storage::requests::retried;
 
 /// The pieces that continue a held log.
@@ -34,7 +34,7 @@ impl Refill {
     }
 }
 
-impl TieredStorage {
+impl Resumption {
     /// Lets the log go on after the tier, and finds the pieces that follow. `None` if no piece can matter.
     pub(super) async fn plan_refill(
         &self,
@@ -42,11 +42,11 @@ impl TieredStorage {
         epoch: LeaderEpoch,
         saved: &mut Saved<'_>,
     ) -> Result<Option<Refill>, Failed> {
-        if self.has_backups() {
+        if self.tier.has_backups() {
             self.ownership.looked().await;
         }
         // It takes no records, and is held again after a take-over.
-        if self.replacement().is_some() {
+        if self.ownership.replacement().is_some() {
             return Ok(None);
         }
         let log = partition.log();
@@ -54,7 +54,8 @@ impl TieredStorage {
             self.resume_after_tier(partition, epoch).await?;
         }
         let has_tails = log.config().storage_mode.may_have_pointers();
-        if !self.has_backups() || !has_tails && !self.may_be_archived(partition) && !self.has_loss(partition)
+        if !self.tier.has_backups()
+            || !has_tails && !self.tier.may_be_archived(partition) && !self.has_loss(partition)
         {
             return Ok(None);
         }
@@ -68,7 +69,7 @@ impl TieredStorage {
         // Other tiered logs get a tail only at an orderly stop.
         let has_tails = has_tails || log.is_tiered() && self.has_loss(partition);
         let mut pieces = if has_tails { saved.tails(partition).await? } else { Pieces::new() };
-        if chain_of(&known.chain).is_some() || self.selection().has(&partition.name().topic) {
+        if chain_of(&known.chain).is_some() || self.tier.selection().has(&partition.name().topic) {
             let mut packed = saved.packs(partition).await?;
             let is_ahead = packed.iter().any(|(it, _)| {
                 it.end_offset > log.log_end_offset().0
@@ -93,7 +94,7 @@ impl TieredStorage {
         for part in &refill.parts {
             self.note_loss(partition);
             let _turn = turns.acquire().await;
-            let batches = retried(|| self.segments.parcel_part(part)).await?;
+            let batches = retried(|| self.tier.segments.parcel_part(part)).await?;
             self.append_to_held(partition, *epoch, batches, *log_start).await?;
         }
         if self.has_loss(partition) {
@@ -109,7 +110,7 @@ impl TieredStorage {
 
     /// Does nothing unless the log is a beginning of the one in the tier.
     async fn resume_after_tier(&self, partition: &Arc<Partition>, epoch: LeaderEpoch) -> Result<(), Failed> {
-        let (shard, log) = (self.ledger.current(partition.id()).await?, partition.log());
+        let (shard, log) = (self.tier.ledger.current(partition.id()).await?, partition.log());
         let (end, latest) = (log.log_end_offset(), log.latest_epoch());
         let left = {
             let epochs = &log.leader_epochs();
@@ -137,7 +138,7 @@ impl TieredStorage {
             return Ok(());
         };
         self.note_loss(partition);
-        let mut start = self.start_after(partition, newest, log.log_start_offset()).await?;
+        let mut start = self.cold.start_after(partition, newest, log.log_start_offset()).await?;
         if latest.zip(start.epochs.epoch_at(end.plus(-1))).is_some_and(|(own, copied)| own != copied) {
             return Ok(());
         }
@@ -195,8 +196,13 @@ impl TieredStorage {
         batches: Bytes,
         log_start: Offset,
     ) -> Result<(), Failed> {
-        let (partition, now_ms) = (partition.clone(), self.ports.clock.now_ms());
-        Ok(self.ports.blocking.run(move || partition.resume_with(epoch, &batches, log_start, now_ms)).await?)
+        let (partition, now_ms) = (partition.clone(), self.tier.ports.clock.now_ms());
+        Ok(self
+            .tier
+            .ports
+            .blocking
+            .run(move || partition.resume_with(epoch, &batches, log_start, now_ms))
+            .await?)
     }
 
     async fn resume_at(
@@ -206,8 +212,8 @@ impl TieredStorage {
         start: TierStart,
     ) -> Result<(), Failed> {
         self.note_loss(partition);
-        let (partition, now_ms) = (partition.clone(), self.ports.clock.now_ms());
-        Ok(self.ports.blocking.run(move || partition.resume_at(epoch, &start, now_ms)).await?)
+        let (partition, now_ms) = (partition.clone(), self.tier.ports.clock.now_ms());
+        Ok(self.tier.ports.blocking.run(move || partition.resume_at(epoch, &start, now_ms)).await?)
     }
 }
 

@@ -10,12 +10,11 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, timeout};
 use types::{LeaderEpoch, Mutex, TopicIdPartition};
 
-use super::PAUSE;
 use super::refill::Refill;
 use super::saved::Saved;
+use super::{PAUSE, Resumption};
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::backups::Failed;
+use crate::tiered_storage::{Failed, TierContext};
 
 /// A log without a sign of a loss waits this long for a store that fails. One with such a sign waits for ever.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -29,36 +28,41 @@ struct Held {
     reason: Option<String>,
 }
 
-struct Resumption<'a> {
-    tier: &'a TieredStorage,
+struct Driver<'a> {
+    tier: &'a TierContext,
+    resumption: &'a Resumption,
     logs: Mutex<BTreeMap<TopicIdPartition, Held>>,
     turns: Semaphore,
 }
 
-impl TieredStorage {
+impl Resumption {
     /// Runs until the future is dropped.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn resume_logs(&self) {
-        let resumption =
-            Resumption { tier: self, logs: Mutex::default(), turns: Semaphore::new(PIECES_AT_ONCE) };
+    pub async fn resume_logs(&self) {
+        let driver = Driver {
+            tier: &self.tier,
+            resumption: self,
+            logs: Mutex::default(),
+            turns: Semaphore::new(PIECES_AT_ONCE),
+        };
         let (queue, mut queued) = mpsc::unbounded_channel();
         let refills = stream::poll_fn(|context| queued.poll_recv(context))
-            .for_each_concurrent(None, |it| resumption.refill(it))
+            .for_each_concurrent(None, |it| driver.refill(it))
             .boxed();
-        futures_util::future::join(resumption.compare_all(queue), refills).await;
+        futures_util::future::join(driver.compare_all(queue), refills).await;
     }
 }
 
-impl Resumption<'_> {
+impl Driver<'_> {
     async fn compare_all(&self, queue: mpsc::UnboundedSender<Refill>) {
         let tier = self.tier;
         let gate = &tier.partitions.context().bucket;
         loop {
             let mut held: Vec<_> = tier.partitions.all().into_iter().filter(|it| it.is_held()).collect();
             // Logs with a known loss take long, so the others come first.
-            let lost: Vec<_> = held.extract_if(.., |it| tier.has_loss(it)).collect();
+            let lost: Vec<_> = held.extract_if(.., |it| self.resumption.has_loss(it)).collect();
             held.extend(lost);
-            let mut saved = Saved::new(tier);
+            let mut saved = Saved::new(self.resumption);
             let since = Instant::now();
             for partition in &held {
                 let Some(epoch) = partition.held_epoch() else { continue };
@@ -92,7 +96,7 @@ impl Resumption<'_> {
         });
         let reasons: Vec<_> = logs.values().filter_map(|it| it.reason.clone()).collect();
         let is_any_waiting = !reasons.is_empty();
-        self.tier.backups.note_waiting_logs(reasons);
+        self.tier.problems.note_waiting_logs(reasons);
         is_any_waiting
     }
 
@@ -104,12 +108,12 @@ impl Resumption<'_> {
         saved: &mut Saved<'_>,
     ) -> Result<Option<Refill>, Failed> {
         let answered_at = saved.answered_at.clone();
-        let mut plan = Box::pin(self.tier.plan_refill(partition, epoch, saved));
+        let mut plan = Box::pin(self.resumption.plan_refill(partition, epoch, saved));
         loop {
             let left = PATIENCE.saturating_sub(answered_at.lock().elapsed());
             match timeout(left, &mut plan).await {
                 Ok(planned) => return planned,
-                Err(_) if self.tier.has_loss(partition) => {
+                Err(_) if self.resumption.has_loss(partition) => {
                     return plan.await.inspect(|_| *answered_at.lock() = Instant::now());
                 }
                 Err(_) if left.is_zero() => return Err("the store does not answer".into()),
@@ -120,7 +124,7 @@ impl Resumption<'_> {
 
     #[io::boxed]
     async fn refill(&self, refill: Refill) {
-        let outcome = self.tier.refill(&refill, &self.turns).await;
+        let outcome = self.resumption.refill(&refill, &self.turns).await;
         self.conclude(&refill.partition, refill.epoch, outcome).await;
         if !refill.is_empty() {
             self.report();
@@ -155,7 +159,7 @@ impl Resumption<'_> {
         is_overdue: bool,
     ) -> Result<(), String> {
         let name = partition.name();
-        let has_loss = self.tier.has_loss(partition);
+        let has_loss = self.resumption.has_loss(partition);
         if let Err(Failed(reason)) = outcome {
             if !is_overdue || has_loss && !partition.log().config().unclean_leader_election_enable {
                 return Err(format!(
@@ -164,8 +168,8 @@ impl Resumption<'_> {
             }
             tracing::warn!(code = "remote-storage", partition = %name, reason, "the log is served, although the store may have more records");
         }
-        if has_loss && self.tier.replacement().is_none() {
-            let aborted = self.tier.abort_cut_transactions(partition, epoch).await;
+        if has_loss && self.resumption.ownership.replacement().is_none() {
+            let aborted = self.resumption.abort_cut_transactions(partition, epoch).await;
             aborted.map_err(|Failed(reason)| {
                 format!("{name} cannot go on after the records in the store: {reason}")
             })?;

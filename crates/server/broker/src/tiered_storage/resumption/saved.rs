@@ -10,12 +10,11 @@ use remote_storage::{ListedParcel, ParcelKind, ParcelPart};
 use tokio::time::Instant;
 use types::{Mutex, TopicIdPartition, Uuid};
 
+use super::Resumption;
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::backups::Failed;
-use crate::tiered_storage::backups::packs::PackName;
-use crate::tiered_storage::backups::pieces::{self, partition_of};
+use crate::tiered_storage::parcels::{self, PackName, partition_of};
 use crate::tiered_storage::requests::{READS_AT_ONCE, retried, unless_lost};
+use crate::tiered_storage::{Failed, TierContext};
 
 /// A pack that was begun this long before a catalog may be unknown to it.
 const PACK_MS_MAX: i64 = 120_000;
@@ -26,7 +25,8 @@ type ByPartition = BTreeMap<TopicIdPartition, Pieces>;
 
 /// Reads each object when a log first needs it.
 pub(super) struct Saved<'a> {
-    tier: &'a TieredStorage,
+    tier: &'a TierContext,
+    resumption: &'a Resumption,
     source: Uuid,
     /// When the store has last answered.
     pub(super) answered_at: Arc<Mutex<Instant>>,
@@ -37,17 +37,18 @@ pub(super) struct Saved<'a> {
 }
 
 impl<'a> Saved<'a> {
-    pub(super) fn new(tier: &'a TieredStorage) -> Self {
+    pub(super) fn new(resumption: &'a Resumption) -> Self {
+        let tier = &*resumption.tier;
         let (source, answered_at) =
             (tier.source_id().unwrap_or_default(), Arc::new(Mutex::new(Instant::now())));
-        Self { tier, source, answered_at, catalog: None, tails: None, packs: None }
+        Self { tier, resumption, source, answered_at, catalog: None, tails: None, packs: None }
     }
 
     /// What the newest catalog says about a partition.
     pub(super) async fn known(&mut self, partition: &Partition) -> Result<CatalogPartition, Failed> {
         let catalog = match self.catalog.take() {
             Some(catalog) => catalog,
-            None => self.tier.newest_catalog(self.source).await?,
+            None => self.resumption.catalogs.newest_catalog(self.source).await?,
         };
         let (id, topic) = (partition.id(), &partition.name().topic);
         let known = partition_in(self.catalog.insert(catalog), topic, id.topic_id, id.partition.0);
@@ -74,7 +75,7 @@ impl<'a> Saved<'a> {
 
     /// Packs are many, so without a sign of a loss, only those are read that the catalog may not know.
     pub(super) async fn packs(&mut self, partition: &Partition) -> Result<Pieces, Failed> {
-        let catalog = self.catalog.as_ref().filter(|_| !self.tier.has_loss(partition));
+        let catalog = self.catalog.as_ref().filter(|_| !self.resumption.has_loss(partition));
         let (id, since_ms) = (partition.id(), catalog.map_or(i64::MIN, |it| it.written_ms - PACK_MS_MAX));
         if self.packs.as_ref().is_none_or(|((of, from_ms), _)| *of != id.topic_id || *from_ms > since_ms) {
             let mut listed = self.tier.list_packs(self.source, &partition.name().topic, id.topic_id).await?;
@@ -92,7 +93,7 @@ impl<'a> Saved<'a> {
         note_answer();
         for some in parcels.chunks(4 * READS_AT_ONCE) {
             let reads: Vec<_> =
-                some.iter().map(|it| retried(move || pieces::open(&self.tier.segments, it))).collect();
+                some.iter().map(|it| retried(move || parcels::open(&self.tier.segments, it))).collect();
             for opened in futures_util::future::join_all(reads).await {
                 for (piece, part) in unless_lost(opened)?.into_iter().flat_map(|it| it.pieces) {
                     let id = partition_of(&piece);

@@ -9,15 +9,15 @@ use protocol::messages::list_transactions_request::ListTransactionsRequest;
 use storage::{ProducerEntry, TailBuilder};
 use types::{LeaderEpoch, NodeId, TopicPartition};
 
+use super::Resumption;
 use crate::leaders::checked;
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::backups::Failed;
+use crate::tiered_storage::Failed;
 
 /// A producer's timestamp may be this much earlier than the start of its transaction at the coordinator.
 const START_MS_MAX: i64 = 1000;
 
-impl TieredStorage {
+impl Resumption {
     /// The last step for a held log that has lost records.
     #[io::boxed]
     pub(super) async fn abort_cut_transactions(
@@ -25,11 +25,11 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         epoch: LeaderEpoch,
     ) -> Result<(), Failed> {
-        let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
+        let (log, now_ms) = (partition.log(), self.tier.ports.clock.now_ms());
         let (end, mut open) = (log.log_end_offset(), log.producers());
         open.retain(|it| it.current_transaction_first_offset.is_some());
         let nodes: Vec<_> =
-            self.partitions.metadata().image().cluster.unfenced_brokers().map(|it| it.id).collect();
+            self.tier.partitions.metadata().image().cluster.unfenced_brokers().map(|it| it.id).collect();
         for node in nodes {
             let known = self.transactions_of(node, &open).await?;
             open.retain(|producer| !known.iter().any(|it| will_end(it, producer, partition.name())));
@@ -53,11 +53,14 @@ impl TieredStorage {
             return Ok(Vec::new());
         }
         let producer_id_filters = producers.iter().map(|it| it.producer_id.0).collect();
-        let listed =
-            self.ask(node, &ListTransactionsRequest { producer_id_filters, ..Default::default() }).await?;
+        let listed = self
+            .tier
+            .ask(node, &ListTransactionsRequest { producer_id_filters, ..Default::default() })
+            .await?;
         checked(listed.error_code).map_err(|error| format!("the transactions of node {node}: {error}"))?;
         let transactional_ids = listed.transaction_states.into_iter().map(|it| it.transactional_id).collect();
         Ok(self
+            .tier
             .ask(node, &DescribeTransactionsRequest { transactional_ids, ..Default::default() })
             .await?
             .transaction_states)

@@ -15,10 +15,10 @@ use tokio::time::timeout;
 use types::{NodeId, Offset};
 use waits::TierWork;
 
-use super::Wanted;
 use super::lost::{is_loss, named};
+use super::{SharedStorage, Wanted};
 use crate::partition::{Partition, TierError};
-use crate::tiered_storage::TieredStorage;
+use crate::tiered_storage::context::report;
 
 /// Nobody else is likely to read an older object, so only the wanted ranges are downloaded.
 const FRESH_MS: i64 = 10_000;
@@ -42,14 +42,14 @@ enum ObjectSource {
     Broker { node: NodeId, has_lost: bool },
 }
 
-impl TieredStorage {
+impl SharedStorage {
     /// Fills the pointers that a search by time in the local log has to read. After a failure, the search ends with a retriable error.
     #[io::boxed]
     pub async fn fill_for_search(&self, partition: &Arc<Partition>, query: OffsetQuery) {
         let mut filled = None;
         while partition.log().pointers_start().is_some() {
             let log = partition.log().clone();
-            let found = self.ports.blocking.run(move || log.find_offset(query)).await;
+            let found = self.tier.ports.blocking.run(move || log.find_offset(query)).await;
             let Err(ReadError::Log(LogError::NotFilled(offset))) = found else { return };
             // The second batch is that of a producer which has been faster.
             if self.fill_offsets(partition, offset..offset.plus(1)).await.is_err()
@@ -69,8 +69,12 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         while partition.log().pointers_start().is_some() {
             let (log, searched) = (partition.log().clone(), offsets.clone());
-            let fills =
-                self.ports.blocking.run(move || log.unfilled(searched, POINTERS_AT_ONCE, u64::MAX)).await?;
+            let fills = self
+                .tier
+                .ports
+                .blocking
+                .run(move || log.unfilled(searched, POINTERS_AT_ONCE, u64::MAX))
+                .await?;
             let Some(last) = fills.unfilled.last() else { break };
             offsets.start = last.offsets().end;
             let objects =
@@ -101,13 +105,13 @@ impl TieredStorage {
             first_error = first_error.and(error.clone().map_or(Ok(()), Err));
             self.note_fill(partition, unfilled.offsets(), error);
         }
-        partitions.iter().for_each(|id| self.partitions.listeners().delayed_fetches().touch(id));
+        partitions.iter().for_each(|id| self.tier.partitions.listeners().delayed_fetches().touch(id));
         first_error
     }
 
     /// Notes the first failed fill of a partition, until that batch is filled.
     pub(super) fn note_fill(&self, partition: &Partition, offsets: Range<Offset>, error: Option<TierError>) {
-        let failed = &mut self.shared.fills.lock().failed;
+        let failed = &mut self.fills.lock().failed;
         let first = failed.get(&partition.id()).map(|(first, _)| first.start);
         match error.clone() {
             Some(error) if first.is_none_or(|first| offsets.start <= first) => {
@@ -116,16 +120,16 @@ impl TieredStorage {
             None if first.is_some_and(|first| offsets.contains(&first)) => failed.remove(&partition.id()),
             _ => return,
         };
-        Self::report(partition, TierWork::Fill, &error.map_or(Ok(()), Err));
+        report(partition, TierWork::Fill, &error.map_or(Ok(()), Err));
     }
 
     /// Removes the filled pointers from `left`. The error is that of the store.
     async fn try_sources(&self, id: ObjectId, left: &mut Wanted) -> Result<(), TierError> {
         let bytes = spanned(left).count() as u64;
-        let _permit = self.shared.limits.acquire_permit(OBJECTS_AT_ONCE, bytes).await;
-        let metadata = self.partitions.metadata();
-        let is_fresh = self.ports.clock.now_ms() - i64::from(id.written_s) * 1000 < FRESH_MS;
-        let holder = match self.shared.held.lock().has(id) {
+        let _permit = self.limits.acquire_permit(OBJECTS_AT_ONCE, bytes).await;
+        let metadata = self.tier.partitions.metadata();
+        let is_fresh = self.tier.ports.clock.now_ms() - i64::from(id.written_s) * 1000 < FRESH_MS;
+        let holder = match self.held.lock().has(id) {
             true => Some(metadata.node_id()),
             false => is_fresh
                 .then(|| diskless::holder(&metadata.image(), metadata.node_id(), id.writer, &id.to_bytes())),
@@ -152,7 +156,7 @@ impl TieredStorage {
         id: ObjectId,
         left: &mut Wanted,
     ) -> Result<(), TierError> {
-        let objects = self.shared_objects()?;
+        let objects = self.objects()?;
         let (ranges, all): (Vec<_>, _) =
             (left.iter().map(|(_, it)| SharedObjects::range_of(&it.pointer)).collect(), spanned(left));
         let wait = Duration::from_secs((all.end - all.start) >> 20)
@@ -186,7 +190,7 @@ impl TieredStorage {
                 .map(|(unfilled, batch)| batch.map_or(Ok(false), |batch| unfilled.fill(batch)))
                 .collect::<Result<Vec<_>, _>>()
         };
-        let mut is_filled = self.ports.blocking.run(write).await?.into_iter();
+        let mut is_filled = self.tier.ports.blocking.run(write).await?.into_iter();
         left.retain(|_| is_filled.next() != Some(true));
         left.is_empty()
             .then_some(())
@@ -200,7 +204,7 @@ impl TieredStorage {
         ranges: &[Range<u64>],
         is_lost: bool,
     ) -> Result<Vec<Bytes>, TierError> {
-        let metadata = self.partitions.metadata();
+        let metadata = self.tier.partitions.metadata();
         if node == metadata.node_id() {
             return self.read_held(id, ranges, is_lost).await;
         }
@@ -216,7 +220,6 @@ impl TieredStorage {
             ..Default::default()
         };
         let response = self
-            .shared
             .peers
             .call(&metadata.image(), node, &request)
             .await

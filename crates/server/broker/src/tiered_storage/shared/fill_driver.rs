@@ -14,9 +14,8 @@ use tokio::time::sleep;
 use types::{Offset, TopicIdPartition};
 
 use super::fill::{OLD_OBJECTS_AT_ONCE, by_object};
-use super::{Wanted, upkeep};
+use super::{SharedStorage, Wanted, upkeep};
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
 
 /// How far a fill reads ahead of a consumer.
 const AHEAD_POINTERS: usize = 1024;
@@ -31,21 +30,21 @@ const PAUSE: Duration = Duration::from_secs(1);
 ///
 /// # Panics
 /// If a fill panics.
-pub(crate) async fn run(tier: Arc<TieredStorage>) {
-    join3(fill_requested(&tier), fill_backlog(&tier), upkeep::run(&tier)).await;
+pub(crate) async fn run(shared: Arc<SharedStorage>) {
+    join3(fill_requested(&shared), fill_backlog(&shared), upkeep::run(&shared)).await;
 }
 
-async fn fill_requested(tier: &Arc<TieredStorage>) {
+async fn fill_requested(shared: &Arc<SharedStorage>) {
     let mut fills = TaskSet::new();
     loop {
         tokio::select! {
             biased;
             Some(ended) = fills.join_next() => ended.expect("a fill does not panic"),
-            () = tier.shared.fill_requested.notified() => {
-                let planner = tier.clone();
-                for (id, wanted) in by_object(tier.ports.blocking.run(move || planner.plan_requested()).await) {
-                    let (tier, claimed) = (tier.clone(), tier.claim(wanted));
-                    fills.spawn(async move { _ = tier.fill_claimed(id, claimed).await });
+            () = shared.fill_requested.notified() => {
+                let planner = shared.clone();
+                for (id, wanted) in by_object(shared.tier.ports.blocking.run(move || planner.plan_requested()).await) {
+                    let (shared, claimed) = (shared.clone(), shared.claim(wanted));
+                    fills.spawn(async move { _ = shared.fill_claimed(id, claimed).await });
                 }
             }
         }
@@ -53,14 +52,14 @@ async fn fill_requested(tier: &Arc<TieredStorage>) {
 }
 
 /// A leader fills all pointers that are not copied yet.
-async fn fill_backlog(tier: &Arc<TieredStorage>) {
+async fn fill_backlog(shared: &Arc<SharedStorage>) {
     loop {
-        let planner = tier.clone();
-        let (wanted, has_more) = tier.ports.blocking.run(move || planner.plan_backlog()).await;
-        let has_room = |_: &_| std::future::ready(!tier.shared.is_tight.load(Ordering::Relaxed));
+        let planner = shared.clone();
+        let (wanted, has_more) = shared.tier.ports.blocking.run(move || planner.plan_backlog()).await;
+        let has_room = |_: &_| std::future::ready(!shared.is_tight.load(Ordering::Relaxed));
         let objects = stream::iter(by_object(wanted)).take_while(has_room);
         let fills = objects
-            .map(|(id, wanted)| tier.fill_claimed(id, tier.claim(wanted)))
+            .map(|(id, wanted)| shared.fill_claimed(id, shared.claim(wanted)))
             .buffer_unordered(OLD_OBJECTS_AT_ONCE);
         let has_filled = fills.fold(false, |any, is_filled| std::future::ready(any || is_filled)).await;
         if !(has_more && has_filled) {
@@ -69,17 +68,17 @@ async fn fill_backlog(tier: &Arc<TieredStorage>) {
     }
 }
 
-impl TieredStorage {
+impl SharedStorage {
     fn plan_requested(&self) -> Wanted {
-        let requested = std::mem::take(&mut self.shared.fills.lock().requested);
+        let requested = std::mem::take(&mut self.fills.lock().requested);
         let (mut wanted, mut planned_until) = (Wanted::new(), None);
         for (id, offset) in requested {
-            let Some(partition) = self.partitions.get(&id) else { continue };
+            let Some(partition) = self.tier.partitions.get(&id) else { continue };
             let is_planned = Some((id, offset)) < planned_until;
             let (count_max, bytes_max) = if is_planned { (1, 1) } else { (AHEAD_POINTERS, AHEAD_BYTES) };
             let Some(fills) = self.unfilled(&partition, offset, count_max, bytes_max) else { continue };
             if fills.unfilled.first().is_none_or(|first| first.offsets().start > offset) {
-                self.partitions.listeners().delayed_fetches().touch(&id);
+                self.tier.partitions.listeners().delayed_fetches().touch(&id);
             }
             planned_until = planned_until.max(fills.unfilled.last().map(|last| (id, last.offsets().end)));
             wanted.extend(fills.unfilled.into_iter().map(|unfilled| (partition.clone(), unfilled)));
@@ -90,7 +89,7 @@ impl TieredStorage {
     /// The unfilled pointers into the oldest objects, and whether there are more.
     fn plan_backlog(&self) -> (Wanted, bool) {
         let mut led =
-            if self.shared.is_tight.load(Ordering::Relaxed) { Vec::new() } else { self.partitions.all() };
+            if self.is_tight.load(Ordering::Relaxed) { Vec::new() } else { self.tier.partitions.all() };
         led.retain(|partition| partition.led_epoch().is_some() && partition.log().pointers_start().is_some());
         let (mut wanted, mut horizons) = (Wanted::new(), Vec::new());
         for partition in &led {
@@ -121,7 +120,7 @@ impl TieredStorage {
 
     /// Those pointers that are still needed, and whose fill is not under way.
     fn claim(&self, mut wanted: Wanted) -> Wanted {
-        let claimed = &mut self.shared.fills.lock().claimed;
+        let claimed = &mut self.fills.lock().claimed;
         wanted.retain(|(partition, unfilled)| {
             !unfilled.is_filled() && claimed.insert((partition.id(), unfilled.offsets().start))
         });
@@ -136,10 +135,11 @@ impl TieredStorage {
         if has_failed {
             sleep(PAUSE).await;
         }
-        keys.iter().for_each(|key| _ = self.shared.fills.lock().claimed.remove(key));
+        keys.iter().for_each(|key| _ = self.fills.lock().claimed.remove(key));
         if has_failed {
-            keys.iter()
-                .for_each(|(partition, _)| self.partitions.listeners().delayed_fetches().touch(partition));
+            keys.iter().for_each(|(partition, _)| {
+                self.tier.partitions.listeners().delayed_fetches().touch(partition)
+            });
         }
         !keys.is_empty() && !has_failed
     }

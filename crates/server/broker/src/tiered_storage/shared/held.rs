@@ -12,8 +12,8 @@ use remote_storage::Cause;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
+use super::SharedStorage;
 use crate::partition::TierError;
-use crate::tiered_storage::TieredStorage;
 
 /// After this time an idle broker gives the memory back.
 const HELD_MAX: Duration = Duration::from_secs(300);
@@ -69,11 +69,10 @@ impl HeldObjects {
     }
 }
 
-impl TieredStorage {
+impl SharedStorage {
     /// Keeps an object that this broker has written.
     pub(crate) fn hold(&self, id: ObjectId, content: Bytes) {
-        self.shared
-            .held
+        self.held
             .lock()
             .entry(id, Held { content: Arc::new(content.into()), counted_bytes: 0, is_original: true });
     }
@@ -90,14 +89,14 @@ impl TieredStorage {
         ranges: &[Range<u64>],
         has_lost: bool,
     ) -> Result<Vec<Bytes>, TierError> {
-        let objects = self.shared_objects()?;
-        let held = self.shared.held.lock().entry(id, Held::default());
+        let objects = self.objects()?;
+        let held = self.held.lock().entry(id, Held::default());
         let content = held.content.get_or_try_init(|| objects.get(id, None)).await?.clone();
         if has_lost && held.is_original {
             tracing::warn!(code = "remote-storage", object = %id, "remote storage has lost or damaged a shared object; it is written again");
             objects.put(id, content.clone()).await?;
         }
-        self.shared.held.lock().entry(id, held);
+        self.held.lock().entry(id, held);
         let bounds = ranges.iter().flat_map(|range| [range.start, range.end]);
         if !bounds.chain([content.len() as u64]).is_sorted() {
             return Err(Cause::Damaged.because("it does not have these ranges").into());

@@ -6,9 +6,8 @@ use remote_storage::Cause;
 use storage::Unfilled;
 use types::Offset;
 
-use super::Wanted;
+use super::{SharedStorage, Wanted};
 use crate::partition::{Partition, TierError};
-use crate::tiered_storage::TieredStorage;
 use crate::tiered_storage::inspection::update_tiered_end;
 
 pub(super) fn is_loss(error: &TierError) -> bool {
@@ -30,14 +29,14 @@ pub(super) fn named(error: &TierError, unfilled: &Unfilled) -> TierError {
     of_store.cause.because(detail).into()
 }
 
-impl TieredStorage {
+impl SharedStorage {
     /// The error for a reader at `offset`, if the store has lost that batch. Readers wait through all other failures.
     pub(in crate::tiered_storage) fn lost_object(
         &self,
         partition: &Partition,
         offset: Offset,
     ) -> Option<TierError> {
-        let (offsets, error) = self.shared.fills.lock().failed.get(&partition.id())?.clone();
+        let (offsets, error) = self.fills.lock().failed.get(&partition.id())?.clone();
         (offsets.contains(&offset) && is_loss(&error)).then_some(error)
     }
 
@@ -46,10 +45,10 @@ impl TieredStorage {
         let mut lost = Wanted::new();
         let by_partition: Vec<_> = missing.chunk_by(|one, next| one.0.id() == next.0.id()).collect();
         for of_partition in by_partition {
-            let (partition, now_ms) = (of_partition[0].0.clone(), self.ports.clock.now_ms());
-            let (shard, updated) = (self.ledger.current(partition.id()).await?, partition.clone());
-            self.ports.blocking.run(move || update_tiered_end(&updated, &shard, now_ms)).await;
-            let image = self.partitions.metadata().image();
+            let (partition, now_ms) = (of_partition[0].0.clone(), self.tier.ports.clock.now_ms());
+            let (shard, updated) = (self.tier.ledger.current(partition.id()).await?, partition.clone());
+            self.tier.ports.blocking.run(move || update_tiered_end(&updated, &shard, now_ms)).await;
+            let image = self.tier.partitions.metadata().image();
             let consent = image
                 .configs
                 .of(&ConfigResource::topic(&*partition.name().topic))
@@ -64,7 +63,7 @@ impl TieredStorage {
                 if offsets.end > local_start && Some(object.generation) <= skipped_until {
                     let (partition, first, last) = (partition.name(), offsets.start, offsets.end.plus(-1));
                     tracing::warn!(code = "remote-storage", %partition, %first, %last, %object, "the records of a lost object are skipped");
-                    self.ports.blocking.run(move || unfilled.skip()).await?;
+                    self.tier.ports.blocking.run(move || unfilled.skip()).await?;
                 } else if offsets.end > local_start {
                     lost.push((partition.clone(), unfilled));
                 }

@@ -27,8 +27,7 @@ use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
 pub(crate) use fill_driver::run;
 
-use super::TieredStorage;
-use super::limits::Limits;
+use super::{Limits, TierContext};
 use crate::Peers;
 use crate::partition::{Partition, TierError};
 
@@ -38,8 +37,10 @@ type Wanted = Vec<(Arc<Partition>, storage::Unfilled)>;
 /// Bounds the memory for fills while the store is slow. Readers repeat their requests.
 const CLAIMED_MAX: usize = 1 << 17;
 
+/// The shared objects of diskless topics: those in memory, and the fills from them.
 #[derive(Debug)]
-pub(super) struct Shared {
+pub struct SharedStorage {
+    tier: Arc<TierContext>,
     /// With the id of the ledger, which is in their keys.
     objects: Mutex<Option<(Uuid, Arc<SharedObjects>)>>,
     held: Mutex<held::HeldObjects>,
@@ -66,52 +67,52 @@ pub(crate) fn memory_budget(blocking: Blocking) -> usize {
     (memory.unwrap_or(u64::MAX) / 4).min(256 << 20) as usize
 }
 
-impl Shared {
-    pub(super) fn new(peers: Peers, blocking: Blocking) -> Self {
-        let held = Mutex::new(held::HeldObjects::new(memory_budget(blocking) / 2));
+impl SharedStorage {
+    pub(super) fn new(tier: Arc<TierContext>) -> Self {
+        let peers = tier.ledger.leaders.peers.apart();
+        let held = Mutex::new(held::HeldObjects::new(memory_budget(tier.ports.blocking) / 2));
         let (objects, limits, fills, fill_requested, is_tight) = Default::default();
-        Self { objects, held, peers, limits, fills, fill_requested, is_tight }
+        Self { tier, objects, held, peers, limits, fills, fill_requested, is_tight }
     }
-}
 
-impl TieredStorage {
     /// The shared objects of this cluster.
-    pub(crate) fn shared_objects(&self) -> Result<Arc<SharedObjects>, TierError> {
-        let metadata = self.partitions.metadata();
+    pub(crate) fn objects(&self) -> Result<Arc<SharedObjects>, TierError> {
+        let metadata = self.tier.partitions.metadata();
         let ledger_id = metadata.image().topics.id_of(REMOTE_LOG_METADATA_TOPIC);
         let ledger_id = ledger_id.ok_or_else(|| TierError::Ledger("it does not exist".to_owned()))?;
-        let mut objects = self.shared.objects.lock();
+        let mut objects = self.objects.lock();
         objects.take_if(|(id, _)| *id != ledger_id);
-        let new = || (ledger_id, Arc::new(self.segments.shared_objects(metadata.cluster_id(), ledger_id)));
+        let new =
+            || (ledger_id, Arc::new(self.tier.segments.shared_objects(metadata.cluster_id(), ledger_id)));
         Ok(objects.get_or_insert_with(new).1.clone())
     }
 
     /// Fills the pointers that a leader has just appended, while their object is still in memory somewhere.
     pub(crate) fn fill_ahead(&self, partition: TopicIdPartition, offset: Offset) {
-        if !self.shared.is_tight.load(Ordering::Relaxed) {
+        if !self.is_tight.load(Ordering::Relaxed) {
             self.request_fill(partition, offset);
         }
     }
 
     /// Fills the pointers from `offset` on. The end of each fill wakes the fetches that wait for the partition.
-    pub(super) fn request_fill(&self, partition: TopicIdPartition, offset: Offset) {
-        let mut fills = self.shared.fills.lock();
+    pub fn request_fill(&self, partition: TopicIdPartition, offset: Offset) {
+        let mut fills = self.fills.lock();
         if !fills.claimed.contains(&(partition, offset))
             && fills.claimed.len() + fills.requested.len() < CLAIMED_MAX
         {
             fills.requested.insert((partition, offset));
-            self.shared.fill_requested.notify_one();
+            self.fill_requested.notify_one();
         }
     }
 
     /// The pointers of a partition whose fill is requested or under way.
     pub(crate) fn pending_fills(&self, id: TopicIdPartition) -> usize {
-        let (fills, all) = (self.shared.fills.lock(), (id, Offset(0))..=(id, Offset(i64::MAX)));
+        let (fills, all) = (self.fills.lock(), (id, Offset(0))..=(id, Offset(i64::MAX)));
         fills.claimed.range(all.clone()).count() + fills.requested.range(all).count()
     }
 
     /// The bytes of the shared objects in memory.
     pub fn held_bytes(&self) -> usize {
-        self.shared.held.lock().bytes
+        self.held.lock().bytes
     }
 }

@@ -11,8 +11,8 @@ use diskless::{ScratchBudget, ScratchOwner};
 use tokio::time::Instant;
 use types::TopicIdPartition;
 
+use super::SharedStorage;
 use crate::partition::Partition;
-use crate::tiered_storage::TieredStorage;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const SEGMENT_AGE_MAX: Duration = Duration::from_secs(3600);
@@ -20,20 +20,20 @@ const SEGMENT_AGE_MAX: Duration = Duration::from_secs(3600);
 /// When a partition was last seen diskless, and when its scratch files were last seen in use.
 type Seen = BTreeMap<TopicIdPartition, (Instant, Instant)>;
 
-pub(super) async fn run(tier: &Arc<TieredStorage>) {
+pub(super) async fn run(shared: &Arc<SharedStorage>) {
     let mut seen = Seen::new();
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let (keeper, now) = (tier.clone(), Instant::now());
-        seen = tier.ports.blocking.run(move || keeper.keep_up(&seen, now)).await;
-        tier.shared.held.lock().evict();
+        let (keeper, now) = (shared.clone(), Instant::now());
+        seen = shared.tier.ports.blocking.run(move || keeper.keep_up(&seen, now)).await;
+        shared.held.lock().evict();
     }
 }
 
-impl TieredStorage {
+impl SharedStorage {
     fn keep_up(&self, earlier: &Seen, now: Instant) -> Seen {
         let (mut seen, mut partitions, mut owners) = (Seen::new(), Vec::new(), Vec::new());
-        for partition in self.partitions.all() {
+        for partition in self.tier.partitions.all() {
             let (log, mode) = (partition.log(), partition.log().config().storage_mode);
             if !mode.may_have_pointers() && log.pointers_start().is_none() {
                 continue;
@@ -79,17 +79,17 @@ impl TieredStorage {
         let bytes = usable.saturating_add(owners.iter().map(|owner| owner.bytes).sum()) / 2;
         let files = partitions.first().map_or(usize::MAX, |any| any.log().scratch_files_max());
         let relief = ScratchBudget { files, bytes }.relief(owners);
-        self.shared.is_tight.store(relief.is_tight, Ordering::Relaxed);
+        self.is_tight.store(relief.is_tight, Ordering::Relaxed);
         relief.drops.into_iter().for_each(|index| partitions[index].log().drop_scratch());
         relief.rolls.into_iter().for_each(|index| self.roll(&partitions[index], Duration::ZERO));
         if relief.is_tight {
-            self.hurry();
+            self.tier.hurry();
         }
     }
 
     fn roll(&self, partition: &Partition, age_max: Duration) {
-        match partition.log().roll_if_older(age_max.as_millis() as i64, self.ports.clock.now_ms()) {
-            Ok(true) => self.hurry(),
+        match partition.log().roll_if_older(age_max.as_millis() as i64, self.tier.ports.clock.now_ms()) {
+            Ok(true) => self.tier.hurry(),
             Ok(false) => {}
             // Appends report what is wrong with the disk.
             Err(error) => {
@@ -100,10 +100,10 @@ impl TieredStorage {
 
     /// A failed fill no longer matters if its batch is copied, deleted or truncated.
     fn forget_mended_fills(&self) {
-        self.shared.fills.lock().failed.retain(|id, _| self.partitions.get(id).is_some());
-        let failed = self.shared.fills.lock().failed.clone();
+        self.fills.lock().failed.retain(|id, _| self.tier.partitions.get(id).is_some());
+        let failed = self.fills.lock().failed.clone();
         for (partition, (offsets, _)) in
-            failed.into_iter().filter_map(|(id, failure)| Some((self.partitions.get(&id)?, failure)))
+            failed.into_iter().filter_map(|(id, failure)| Some((self.tier.partitions.get(&id)?, failure)))
         {
             if partition.log().unfilled(offsets.clone(), 1, 1).is_ok_and(|fills| fills.unfilled.is_empty()) {
                 self.note_fill(&partition, offsets, None);

@@ -76,7 +76,10 @@ pub(super) fn memory(cluster: &Cluster) -> usize {
     let of_brokers = cluster.machines.iter().filter_map(|machine| {
         let broker = machine.served()?.handlers?.broker;
         // A batch is in memory a second time while its object is uploaded.
-        Some((2 * broker.diskless()?.buffered_bytes() + broker.tiered_storage()?.held_bytes(), machine.id))
+        Some((
+            2 * broker.diskless()?.buffered_bytes() + broker.tiered_storage()?.shared.held_bytes(),
+            machine.id,
+        ))
     });
     let (bytes, node) = of_brokers.max().unwrap_or_default();
     if bytes > MEMORY_BUDGET {
