@@ -188,6 +188,7 @@ impl Backups {
         let Some(first) = ground(0) else { return Ok(()) };
         let old: Vec<_> =
             (0..earlier.len()).map_while(|index| ground(index).map(|_| earlier[index].id.clone())).collect();
+        assert!(old.len() < earlier.len(), "the previous catalog is never deleted");
         Ok(self.deletions.delete_parcels(&old, first).await?)
     }
 

@@ -197,6 +197,7 @@ impl Backups {
         let ground = Candidate::MergedPacks { written: &needed, read: &read }
             .ground()
             .ok_or_else(|| id.damaged("it has other records"))?;
+        assert!(!replaced.contains(&id), "a merge never deletes the pack that it has written");
         Ok(self.deletions.delete_parcels(&replaced, ground).await?)
     }
 }

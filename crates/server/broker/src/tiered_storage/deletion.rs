@@ -1,10 +1,11 @@
 //! Every deletion in the store. Each needs a [`Ground`] from the rule in the crate `backup`, and a recent look at the owner marker.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::{Candidate, Ground, Standing};
-use remote_storage::{Cause, Meter, ParcelId, SharedObjects, StoreError};
-use tiering::RemoteSegment;
+use remote_storage::{Cause, Meter, ParcelId, ParcelKind, SharedObjects, StoreError};
+use tiering::{RemoteSegment, SegmentState};
 
 use super::owner::FORGETFUL;
 use super::tail_pointers::TailPointers;
@@ -30,6 +31,11 @@ impl Deletions {
         unfinished: &[Arc<RemoteSegment>],
         meter: &Meter,
     ) -> Result<(), TierError> {
+        let ids: BTreeSet<_> = segments.iter().map(|it| it.id.id).collect();
+        assert!(
+            unfinished.iter().all(|it| ids.contains(&it.id.id)),
+            "only the uploads of segments to delete are aborted"
+        );
         let (mut doomed, mut last_ground) = (Vec::new(), None);
         let mut is_replaced = false;
         for segment in segments {
@@ -38,6 +44,11 @@ impl Deletions {
             let candidate =
                 Candidate::Segment { id: segment.id.id, tier: state.ledger.tier(&segment.id.partition) };
             if let Some(ground) = candidate.ground() {
+                let listed = state.ledger.tier(&segment.id.partition).entry(segment.id.id);
+                assert!(
+                    listed.is_none_or(|it| it.state == SegmentState::DeleteStarted),
+                    "the ledger records a deletion before the segment's objects are deleted"
+                );
                 doomed.push(segment.clone());
                 let mut later = state.ledger.tier(&segment.id.partition).finished_after(segment.start);
                 is_replaced |= later.next().is_some_and(|it| it.segment.start < segment.end);
@@ -80,6 +91,10 @@ impl Deletions {
                 match (Candidate::SharedObject { generation, floor, pieces }).ground() {
                     None => has_others = true,
                     ground => {
+                        assert!(
+                            generation < floor,
+                            "a shared object that a replica may need is never deleted"
+                        );
                         doomed.push(name);
                         last_ground = ground;
                     }
@@ -99,6 +114,7 @@ impl Deletions {
     /// Deletes catalogs, tails or packs.
     #[io::boxed]
     pub async fn delete_parcels(&self, ids: &[ParcelId], ground: Ground) -> Result<(), StoreError> {
+        assert!(ids.iter().all(|it| it.kind != ParcelKind::Marker), "no ground deletes a marker");
         for some in ids.chunks(PARCELS_AT_ONCE) {
             self.check_ground(ground).await?;
             tracing::debug!(first = %some[0], objects = some.len(), ?ground, "objects are deleted");
