@@ -67,7 +67,7 @@ pub(crate) fn cluster_id(written: &WrittenSettings, config: &NodeConfig) -> Opti
     let is_new = || !matches!(MetaProperties::read(&Disk::Real, &config.metadata_log_dir), Ok(Some(_)));
     let has_others = || config.quorum_voters.iter().any(|voter| voter.id != config.node_id);
     match &written.cluster_id {
-        // Earlier releases did not read the variables of other images: a directory that has an id keeps it.
+        // A formatted directory keeps its id, which may differ from the one in another image's variable.
         Some(ClusterId { id, variable }) if *variable == CLUSTER_ID_VARIABLE || is_new() => Some(id.clone()),
         None if config.cluster_id.is_none() && written.is_container && has_others() && is_new() => {
             Some(CLUSTER_ID_OF_IMAGE.to_owned())

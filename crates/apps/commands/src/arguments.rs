@@ -84,9 +84,4 @@ impl ChangeArguments {
     pub(crate) fn done(&self, participle: &str) -> String {
         if self.dry_run { format!("would be {participle}") } else { participle.to_owned() }
     }
-
-    /// The same, where programs know another participle from earlier releases than people read.
-    pub(crate) fn done_in_words(&self, released: &str, participle: &str) -> terminal::output::Value {
-        terminal::output::Value::from(self.done(released)).in_words(self.done(participle))
-    }
 }

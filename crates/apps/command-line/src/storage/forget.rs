@@ -35,13 +35,11 @@ pub(crate) fn forget(arguments: &ForgetArguments) -> Result<(), Failure> {
         node::forget_directory(&config, &environment, directory, dry_run).await
     });
     let partitions = forgotten.map_err(|error| failure(&error))?.partitions;
-    // Programs know the first text from earlier releases.
-    let (released, words) =
-        if dry_run { ("would be given up", "would be abandoned") } else { ("given up", "abandoned") };
+    let outcome = if dry_run { "would be abandoned" } else { "abandoned" };
     let item = |partition: &types::TopicPartition| {
         Value::object([
             ("name", partition.to_string().into()),
-            ("outcome", Value::from(released).in_words(words.to_owned())),
+            ("outcome", outcome.into()),
             ("directory", directory.into()),
         ])
     };

@@ -78,10 +78,9 @@ pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -
         }
         Ok(removed_vote.is_some())
     })?;
-    let outcome = arguments.change.done_in_words("struck from the list", "unregistered");
     let item = Value::object([
         ("name", node.to_string().into()),
-        ("outcome", outcome),
+        ("outcome", arguments.change.done("unregistered").into()),
         ("was_voter", had_vote.into()),
     ]);
     let view = match (arguments.controller, had_vote) {

@@ -116,13 +116,13 @@ fn item(arguments: &ReassignArguments, moves: &Moves, partition: &TopicPartition
     let outcome = match &nodes {
         Some(nodes) => {
             let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-            arguments.change.done(&format!("moved to {}", nodes.join(","))).into()
+            arguments.change.done(&format!("moved to {}", nodes.join(",")))
         }
-        None => arguments.change.done_in_words("left where it is", "kept on its brokers"),
+        None => arguments.change.done("kept on its brokers"),
     };
     Value::object([
         ("name", partition.to_string().into()),
-        ("outcome", outcome),
+        ("outcome", outcome.into()),
         ("replicas", nodes.map_or(Value::Null, Value::list)),
     ])
 }

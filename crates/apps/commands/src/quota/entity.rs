@@ -126,7 +126,7 @@ pub(super) fn alter(
     entity: &EntityArguments,
     values: BTreeMap<String, Option<f64>>,
     arguments: &ChangeArguments,
-    outcome: Value,
+    participle: &str,
 ) -> Result<(), Failure> {
     let entity = entity.parts();
     if entity.is_empty() {
@@ -144,7 +144,7 @@ pub(super) fn alter(
             Value::object([
                 ("name", key.as_str().into()),
                 ("entity", entity_name(&entity).into()),
-                ("outcome", outcome.clone()),
+                ("outcome", arguments.done(participle).into()),
             ])
         };
         let items = values.keys().map(item).collect();

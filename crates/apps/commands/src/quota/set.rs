@@ -29,7 +29,7 @@ pub struct SetArguments {
 
 pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let values = arguments.quotas.iter().map(|(key, value)| (key.clone(), Some(*value))).collect();
-    alter(caller, &arguments.entity, values, &arguments.change, arguments.change.done("set").into())
+    alter(caller, &arguments.entity, values, &arguments.change, "set")
 }
 
 fn one_quota(text: &str) -> Result<(String, f64), String> {

@@ -25,11 +25,5 @@ pub struct UnsetArguments {
 
 pub(crate) fn unset(arguments: &UnsetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let values = arguments.quotas.iter().map(|key| (key.clone(), None)).collect();
-    alter(
-        caller,
-        &arguments.entity,
-        values,
-        &arguments.change,
-        arguments.change.done_in_words("taken away", "removed"),
-    )
+    alter(caller, &arguments.entity, values, &arguments.change, "removed")
 }

@@ -75,7 +75,7 @@ pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Re
         };
         users.push((user, passwords.get(user).ok_or_else(missing)?));
     }
-    // An earlier release has not written this one.
+    // A `services.conf` written by 0.1.0 has no password for this user.
     users.extend(passwords.get(AMQP).map(|password| (AMQP, password)));
     let mut items = Vec::new();
     for (user, operations, (resource_type, pattern_type, name), purpose) in

@@ -91,10 +91,8 @@ fn log_items(found: &FoundQuorum) -> Vec<Value> {
 
 /// What is removed.
 fn loss_items(others: &[String]) -> Vec<Value> {
-    // Programs know the first text from earlier releases.
-    let outcome = Value::from("is given up").in_words("is removed".to_owned());
     let mut items: Vec<Value> =
-        others.iter().map(|voter| item(&format!("voter {voter}"), outcome.clone())).collect();
+        others.iter().map(|voter| item(&format!("voter {voter}"), "is removed")).collect();
     let lost = "changes of topics, settings, users and access rules that only the removed voters have";
     items.push(item("lost", lost.to_owned()));
     let compare = "the same command with --dry-run shows the logs of the other remaining nodes, also of brokers; the \

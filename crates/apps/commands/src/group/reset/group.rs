@@ -178,10 +178,9 @@ impl Reset<'_> {
 impl Move {
     pub(super) fn item(&self) -> Value {
         let outcome = match (self.new, self.is_done) {
-            // Programs know the first text from earlier releases.
-            (None, _) => Value::from("left as it is").in_words("not changed".to_owned()),
-            (Some(_), true) => "reset".into(),
-            (Some(_), false) => "would be reset".into(),
+            (None, _) => "not changed",
+            (Some(_), true) => "reset",
+            (Some(_), false) => "would be reset",
         };
         Value::object([
             ("name", self.partition.to_string().into()),
@@ -192,7 +191,7 @@ impl Move {
             ("new", self.new.into()),
             ("earliest", self.known.earliest.into()),
             ("end", self.known.latest.into()),
-            ("outcome", outcome),
+            ("outcome", outcome.into()),
         ])
     }
 }
