@@ -12,6 +12,7 @@ const HEADING: &str = "## Codes of commands\n";
 const COMMANDS: &[&str] = &[
     "crates/apps/commands/src/",
     "crates/apps/connection/src/",
+    "crates/apps/operations/src/",
     "crates/apps/record-formats/src/",
     "crates/apps/record-loops/src/",
     "crates/apps/command-line/src/completions",

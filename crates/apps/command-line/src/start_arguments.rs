@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use commands::completion;
 use config::{ConsoleListener, KeyFamily};
+use operations::completion;
 use terminal::logging::LogArguments;
 
 /// Options of `milena start`.

@@ -1,12 +1,12 @@
 //! From a parsed command line to its command.
 
 use clap::CommandFactory;
-use commands::caller::Caller;
 use commands::{
     acl, audit, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, jms,
     kubernetes, link, node, partition, perf, produce, quota, restore, rule, schema, security, token, top,
     topic, txn, user, why,
 };
+use operations::caller::Caller;
 use terminal::failure::Failure;
 
 use crate::command_line::{Command, CommandLine};

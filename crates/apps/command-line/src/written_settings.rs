@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use commands::config::value;
 use config::{BITNAMI_CLIENT_AUTH, CLUSTER_ID_VARIABLES, ConfigError, Properties, key_of_variable};
+use operations::arguments::value;
 use terminal::config_providers;
 use terminal::settings_error::{Origin, SettingsError};
 

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use balance::{Availability, Health};
 use clap::Args;
 use client::admin::Admin;
+use operations::caller::Caller;
+use operations::first_few::some_of;
+use operations::moves::look::{Look, without};
+use operations::moves::work::Work;
+use operations::moves::{MoveArguments, carry_out, copies, refusal, stall, stop, throttle};
+use operations::tiering::{self, HAS_STORE};
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::NodeId;
-
-use crate::caller::Caller;
-use crate::moves::look::{Look, without};
-use crate::moves::work::Work;
-use crate::moves::{MoveArguments, carry_out, copies, refusal, some_of, stall, stop, throttle};
-use crate::tiering::{self, HAS_STORE};
 
 /// The options.
 #[derive(Args, Clone, Debug)]
@@ -217,7 +217,7 @@ pub(crate) async fn run(
     if work.is_empty() {
         return Ok(());
     }
-    let finish = async move |admin: &Admin, progress: crate::caller::Progress| {
+    let finish = async move |admin: &Admin, progress: operations::caller::Progress| {
         carry_out::finish(admin, &work, progress).await?;
         progress.tell("done; milena balance --undo moves it all back");
         Ok(())

@@ -2,20 +2,20 @@
 //! that `milena why` reports.
 
 use client::admin::Admin;
+use operations::checks::Services;
+use operations::connect::with_short_timeouts;
+use operations::workers::connector::Connector;
+use operations::workers::json::{count, line, member};
+use operations::workers::plugins::{class_of, simple_name};
+use operations::workers::{Worker, items, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use waits::Explanation;
 
 use crate::bus::client::{Bus, Survey};
-use crate::bus::json::{count, line, member};
-use crate::checks::Services;
-use crate::connect::with_short_timeouts;
 use crate::connector::lag;
 use crate::rule::saved::waiting;
 use crate::why;
-use crate::workers::connector::Connector;
-use crate::workers::plugins::{class_of, simple_name};
-use crate::workers::{Worker, items, text};
 
 /// The most connectors of one Connect cluster that are shown. Each takes several requests.
 const CONNECTORS_MAX: usize = 200;

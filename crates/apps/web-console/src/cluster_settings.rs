@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::ClientConfig;
-use commands::workers::WorkerSettings;
 use connection::logins::{takes_password, without_login};
+use operations::workers::WorkerSettings;
 use terminal::failure::Failure;
 use types::SecurityProtocol;
 

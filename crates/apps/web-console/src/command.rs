@@ -3,11 +3,11 @@
 use clap::Parser;
 use client::Secret;
 use client::admin::Admin;
-use commands::caller::{Caller, Program};
 use commands::{
     acl, audit, balance, bus, cluster, config, connector, feature, group, jms, link, node, partition, quota,
     rule, schema, topic, txn, user, why,
 };
+use operations::caller::{Caller, Program};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value};
 use types::shell::quoted;

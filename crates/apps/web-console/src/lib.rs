@@ -45,8 +45,8 @@ use std::sync::Arc;
 
 use audit_trail::Trail;
 use client::Secret;
-use commands::caller::LastMoves;
 use config::ConsoleUrl;
+use operations::caller::LastMoves;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use commands::caller::RegistryLogin;
-use commands::registry::ReadLogin;
+use operations::caller::RegistryLogin;
+use operations::registry::ReadLogin;
 use registry_client::Credentials;
 use terminal::failure::Failure;
 

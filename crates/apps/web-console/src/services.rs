@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::admin::Admin;
-use commands::caller::RegistryLogin;
-use commands::checks::Services;
-use commands::outages::Outages;
-use commands::registry::{ReadLogin, Registry, announced};
-use commands::workers::{Worker, WorkerSettings};
 use connection::services::{AMQP, CONNECT, REGISTRY, Survey};
+use operations::caller::RegistryLogin;
+use operations::checks::Services;
+use operations::outages::Outages;
+use operations::registry::{ReadLogin, Registry, announced};
+use operations::workers::{Worker, WorkerSettings};
 use registry_client::Credentials;
 use terminal::failure::Failure;
 use types::Mutex;
@@ -142,7 +142,7 @@ impl ServiceDirectory {
                 .or(found.registry.map(|it| ClusterRegistry { option: None, ..it })),
             workers: if self.named.workers.is_empty() { found.workers } else { self.named.workers.clone() },
             amqp: self
-                .clients_of(None, Some(&commands::jms::announced(survey, self.client.clone())))
+                .clients_of(None, Some(&operations::jms::announced(survey, self.client.clone())))
                 .unwrap_or_default()
                 .workers,
         }

@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use commands::arguments::ClusterArguments;
-use commands::connect::Connection;
-use commands::workers::WorkerSettings;
 use config::{ConsoleListener, ConsoleUrl, Properties};
 use connection::own_trail::OwnTrail;
+use operations::arguments::ClusterArguments;
+use operations::connect::Connection;
+use operations::workers::WorkerSettings;
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
@@ -163,7 +163,7 @@ fn clusters(arguments: &ConsoleArguments, has_sign_on: bool) -> Result<Vec<Clust
             timeout: TIMEOUT,
         };
         let Connection { servers, mut settings } = Connection::of(&cluster)?;
-        let registry = commands::registry::settings_if_named(&cluster, arguments.registry.clone())?;
+        let registry = operations::registry::settings_if_named(&cluster, arguments.registry.clone())?;
         let registry = registry.map(|client| RegistrySettings { client, own_url: None });
         let name = context.or(servers.first()).cloned().unwrap_or_default();
         if clusters.iter().any(|cluster| cluster.name == name) {

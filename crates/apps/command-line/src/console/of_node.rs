@@ -3,9 +3,9 @@
 use std::net::TcpListener;
 use std::sync::Arc;
 
-use commands::workers::{WorkerSettings, urls_of_shell};
 use config::NodeConfig;
 use node::ServedNode;
+use operations::workers::{WorkerSettings, urls_of_shell};
 use terminal::failure::Failure;
 use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
 

@@ -4,7 +4,7 @@ use std::fs::{self, DirEntry};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use commands::checks::{CLOCK_SLACK, Finding, State};
+use operations::checks::{CLOCK_SLACK, Finding, State};
 use quorum::METADATA_LOG_DIRECTORY;
 
 /// Times of files are rounded by the file system.

@@ -3,7 +3,7 @@
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use commands::checks::{Finding, State};
+use operations::checks::{Finding, State};
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 use terminal::output::words;

@@ -1,6 +1,6 @@
 //! A check of this machine: the limit on open files.
 
-use commands::checks::{Finding, State};
+use operations::checks::{Finding, State};
 use rustix::process::{Resource, getrlimit};
 
 use super::checked_node::LimitSource;

@@ -9,11 +9,11 @@ mod way_back;
 
 use clap::Args;
 use client::ClientError;
-use commands::arguments::AskArguments;
-use commands::checks::{self, Finding, Services, State};
-use commands::connect::{named_servers, with_short_timeouts};
-use commands::registry::RegistryArguments;
-use commands::workers::WorkerArguments;
+use operations::arguments::AskArguments;
+use operations::checks::{self, Finding, Services, State};
+use operations::connect::{named_servers, with_short_timeouts};
+use operations::registry::RegistryArguments;
+use operations::workers::WorkerArguments;
 use terminal::failure::Failure;
 use terminal::output::{Report, View};
 

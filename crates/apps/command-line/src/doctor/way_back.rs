@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use commands::checks::{Finding, State, ignored_by_kafka};
 use io::Disk;
+use operations::checks::{Finding, State, ignored_by_kafka};
 use quorum::{KnownNodes, METADATA_LOG_DIRECTORY, has_own_features};
 use storage::checkpoint::MetaProperties;
 

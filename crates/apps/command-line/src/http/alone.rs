@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use commands::arguments::ClusterArguments;
-use commands::connect::Connection;
 use config::ConsoleListener;
 use connection::own_trail::OwnTrail;
+use operations::arguments::ClusterArguments;
+use operations::connect::Connection;
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use terminal::stop_signals::StopSignals;

@@ -1,6 +1,6 @@
 //! The trust stores of the services. They are first used when the node runs, which is too late for an error.
 
-use commands::registry::Registry;
+use operations::registry::Registry;
 
 use super::file::ServiceFile;
 

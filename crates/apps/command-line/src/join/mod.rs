@@ -15,9 +15,9 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use commands::config::value;
 use config::Properties;
 use io::{Clock, Disk};
+use operations::arguments::value;
 use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
 use storage::checkpoint::MetaProperties;
 use storage::log_dirs::DataDirectory;

@@ -35,7 +35,7 @@ pub struct KafkaArguments {
 
     /// The output format.
     #[command(flatten)]
-    pub output: commands::arguments::OutputArguments,
+    pub output: operations::arguments::OutputArguments,
 }
 
 /// Runs the command of Kafka that the command line names; `None` if it names none. Its options are not read as Milena's.

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use commands::arguments::OutputArguments;
 use kafka_commands::exception::{Outcome, Stop, failed};
 use kafka_commands::print::joined;
 use kafka_commands::syntax::verbs::{Verb, verb};
 use kafka_commands::syntax::{Flag, Options, switch, value};
 use kafka_commands::{load_properties, releases, say};
 use metadata::MetadataVersion;
+use operations::arguments::OutputArguments;
 use quorum::format::NewQuorum;
 use terminal::output::Format;
 

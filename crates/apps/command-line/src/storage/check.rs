@@ -1,8 +1,8 @@
 //! `milena storage check`.
 
 use clap::Args;
-use commands::arguments::OutputArguments;
 use io::{Blocking, Clock, Disk};
+use operations::arguments::OutputArguments;
 use remote_storage::check::{self, Findings, Step};
 use remote_storage::settings::Place;
 use remote_storage::{Cause, SettingError, StoreError, StoreSettings};

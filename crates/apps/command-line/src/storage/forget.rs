@@ -1,8 +1,8 @@
 //! `milena storage forget`: gives up lost logs, so that the node may create empty ones.
 
 use clap::Args;
-use commands::arguments::OutputArguments;
 use node::{Environment, ForgetError, NodeError};
+use operations::arguments::OutputArguments;
 use terminal::failure::{Failure, with_help};
 use terminal::output::{Report, Value, View};
 

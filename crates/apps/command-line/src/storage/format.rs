@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use commands::arguments::OutputArguments;
-use commands::key_value;
 use io::{Clock, Disk, Entropy};
 use metadata::{MetadataRecord, MetadataVersion};
+use operations::arguments::{OutputArguments, key_value};
 use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
 use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;

@@ -14,9 +14,9 @@ mod replay;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use commands::arguments::OutputArguments;
-use commands::completion;
 use config::{KeyFamily, Properties};
+use operations::arguments::OutputArguments;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::failure::with_help;
 use terminal::logging::LogArguments;

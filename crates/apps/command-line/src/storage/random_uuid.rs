@@ -1,7 +1,7 @@
 //! `milena storage random-uuid`.
 
 use clap::Args;
-use commands::arguments::OutputArguments;
+use operations::arguments::OutputArguments;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 

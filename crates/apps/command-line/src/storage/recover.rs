@@ -5,9 +5,9 @@ mod only_voter;
 use std::path::PathBuf;
 
 use clap::Args;
-use commands::arguments::OutputArguments;
 use config::NodeConfig;
 use io::{Clock, Disk};
+use operations::arguments::OutputArguments;
 use quorum::METADATA_LOG_DIRECTORY;
 use quorum::recovery::{AdoptedTopic, Recovery, StoppedNode, is_taken_away, put_back};
 use storage::log_dirs::DataDirectory;

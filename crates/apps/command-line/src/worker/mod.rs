@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use clap::{Args, ValueHint};
-pub(crate) use commands::workers::program;
+pub(crate) use operations::workers::program;
 use terminal::failure::Failure;
 
 pub(crate) use self::child::ChildWorker;

@@ -182,7 +182,7 @@ impl NodeWorker {
 
     /// The text that replaces the worker's address if the program is missing.
     pub(crate) fn absence() -> String {
-        format!("not built: {}", commands::workers::BUILD)
+        format!("not built: {}", operations::workers::BUILD)
     }
 }
 

@@ -2,17 +2,17 @@
 
 use clap::Args;
 use client::admin::acls::{Acl, AclFilter, AclOperation, PermissionType, WILDCARD};
+use operations::acls::{principal, text};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::{completion, rights};
 use terminal::cluster_failure;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ErrorCode;
 
-use super::principal;
-use super::report::{fields, text};
+use super::report::fields;
 use super::resource::ResourceArguments;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, rights};
 
 #[derive(Args, Clone, Debug)]
 #[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "users", "tokens", "of_cluster"]).required(true).multiple(true)))]

@@ -1,10 +1,9 @@
 //! The broker settings that grant access without an ACL.
 
 use client::admin::{Admin, ConfigResource, FencedBrokers, ResourceType};
+use operations::refusals;
 use security::Principal;
 use security::acl::{IfNoAcl, parse_super_users};
-
-use crate::refusals;
 
 /// A setting is `None` if the brokers do not disclose it. Apache Kafka treats both as secrets, and reading them needs DescribeConfigs.
 #[derive(Clone, Debug, Default)]

@@ -2,16 +2,15 @@
 
 use clap::{Args, ValueEnum};
 use client::admin::acls::{AclOperation, PermissionType};
+use operations::acls::principal;
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::{completion, rights};
 use terminal::failure::Failure;
 use types::ErrorCode;
 
 use super::add::report;
-use super::principal;
 use super::resource::ResourceArguments;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::completion;
-use crate::rights;
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 use client::admin::acls::PatternType;
+use operations::acls::principal;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
-use super::principal;
 use super::report::{COLUMNS, fields};
 use super::resource::ResourceArguments;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::completion;
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {

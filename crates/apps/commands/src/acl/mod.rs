@@ -4,16 +4,14 @@ mod add;
 pub(crate) mod authorizer_settings;
 mod delete;
 mod list;
-pub(crate) mod principal;
-pub(crate) mod report;
+mod report;
 mod resource;
 mod why;
 
 use clap::Subcommand;
 use client::admin::acls::PermissionType;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -1,6 +1,6 @@
 //! ACLs as answers.
 
-use client::admin::acls::{Acl, PatternType};
+use client::admin::acls::Acl;
 use terminal::output::{Column, Value, column};
 
 pub(super) const COLUMNS: &[Column] = &[
@@ -24,16 +24,4 @@ pub(super) fn fields(acl: &Acl) -> [(&'static str, Value); 7] {
         ("pattern", acl.pattern_type.name().into()),
         ("host", acl.host.as_str().into()),
     ]
-}
-
-/// An ACL as text: `ALLOW READ on topic orders to User:ann`.
-pub(crate) fn text(acl: &Acl) -> String {
-    let Acl { permission_type, operation, resource_name, principal, host, .. } = acl;
-    let kind = acl.resource_type.name().to_lowercase().replace('_', " ");
-    let name = match acl.pattern_type {
-        PatternType::Prefixed => format!("{resource_name}… (prefix)"),
-        _ => resource_name.clone(),
-    };
-    let from = if host == "*" { String::new() } else { format!(" from {host}") };
-    format!("{permission_type} {operation} on {kind} {name} to {principal}{from}")
 }

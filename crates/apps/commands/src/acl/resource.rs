@@ -2,9 +2,8 @@
 
 use clap::Args;
 use client::admin::acls::{AclFilter, CLUSTER_NAME, PatternType, ResourceType};
-
-use super::principal;
-use crate::completion;
+use operations::acls::principal;
+use operations::completion;
 
 /// What an ACL protects.
 #[derive(Args, Clone, Debug, Default)]

@@ -4,6 +4,10 @@ use std::net::IpAddr;
 
 use clap::Args;
 use client::admin::acls::{Acl, AclFilter, AclOperation, PatternType, ResourceType};
+use operations::acls::{principal, text};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::completion;
 use security::Principal;
 use security::acl::{Client, Decision, IfNoAcl, StandardAuthorizer};
 use terminal::failure::Failure;
@@ -11,12 +15,7 @@ use terminal::output::{Report, Value, View};
 use types::Uuid;
 
 use super::authorizer_settings::AuthorizerSettings;
-use super::principal;
-use super::report::text;
 use super::resource::ResourceArguments;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::completion;
 
 #[derive(Args, Clone, Debug)]
 #[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "users", "tokens", "of_cluster"]).required(true).multiple(true)))]

@@ -8,13 +8,13 @@ use std::path::PathBuf;
 
 use ::audit::Kinds;
 use clap::{Args, ValueHint};
+use operations::acls::principal;
+use operations::arguments::{AskArguments, past_time};
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 
 use self::selection::Selection;
-use crate::acl::principal;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, past_time};
 
 /// Options of `milena audit`.
 #[derive(Args, Clone, Debug)]

@@ -1,12 +1,12 @@
 //! Shows events. Strangers have chosen their texts, so each is escaped.
 
 use audit::{Entry, escaped};
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column, wide};
 
 use super::AuditArguments;
 use super::selection::Selection;
-use crate::caller::Caller;
 
 const COLUMNS: &[Column] = &[
     column("TIME", "time_ms"),

@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use audit::Entry;
 use client::admin::{Admin, ConfigResource, FencedBrokers, ResourceType};
+use operations::caller::Caller;
+use operations::log_reader::{self, Reader};
+use operations::refusals;
 use terminal::failure::Failure;
 use types::{PartitionIndex, TopicPartition};
 
 use super::selection::Selection;
 use super::{AuditArguments, report};
-use crate::caller::Caller;
-use crate::log_reader::{self, Reader};
-use crate::refusals;
 
 /// No trail has a line of this length. It counts as unreadable.
 const LINE_BYTES_MAX: usize = 512 << 10;

@@ -1,11 +1,11 @@
 //! `milena backup --erase` and `--take-over`. Neither can be undone, so both begin with a dry run and need `--yes`.
 
 use client::admin::{Admin, Effect};
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 
 use super::{BackupArguments, Steps, backup_failure};
-use crate::caller::Caller;
 
 pub(super) async fn erase(
     admin: &Admin,

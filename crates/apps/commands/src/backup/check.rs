@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use client::admin::Admin;
 use client::admin::restore::RestoredPartition;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use tokio::time::sleep;
 use types::ErrorCode;
@@ -11,7 +12,6 @@ use types::ErrorCode;
 use super::save::{Backup, partitions};
 use super::seen::{State, lacking};
 use super::{PAUSE, Steps};
-use crate::caller::Caller;
 
 /// Retention, compaction and the merging of packs replace objects while a check lists them, so one look proves no loss.
 const LOOKS: u32 = 3;

@@ -4,40 +4,33 @@
 //! |---|---|
 //! | `save`, `check` | has the brokers save records and the catalog; looks whether the store has them |
 //! | `seen`, `report` | the state of a partition; the report and the exit code |
-//! | `tails` | saves a topic's newest records before its deletion |
+//! | `restored` | what a restore, or `--verify`, finds in each partition |
 //! | `verify` | `--verify` |
 //! | `change` | `--erase` and `--take-over` |
 
 mod change;
 mod check;
 mod report;
+pub(crate) mod restored;
 mod save;
 mod seen;
-mod tails;
 mod verify;
 
 use std::time::Duration;
 
 use clap::Args;
 use client::ClientError;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::log_output;
 use types::{ErrorCode, Mutex, Uuid};
 
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-
-pub(crate) use tails::save_tails;
-
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// The command after which backups have the records of all topics.
-pub(crate) const ARCHIVING_COMMAND: &str = "milena config set broker all 'milena.backup.topics=*'";
-
-/// What lets backups have a topic with secrets.
-pub(crate) const WITHHELD_REMEDIES: &str = "set rsm.config.encryption.enabled=true, or accept unencrypted secrets \
-    in the store with milena.backup.plaintext.secrets=true or the exact name in milena.backup.topics";
+const ARCHIVING_COMMAND: &str = "milena config set broker all 'milena.backup.topics=*'";
 
 /// The options.
 #[derive(Args, Clone, Debug)]
@@ -109,7 +102,7 @@ impl Steps {
 }
 
 /// The command after which backups have the records of a local topic.
-pub(crate) fn tiering_command(topic: &str) -> String {
+fn tiering_command(topic: &str) -> String {
     format!("milena topic storage {topic} tiered")
 }
 

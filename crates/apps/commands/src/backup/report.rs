@@ -1,15 +1,16 @@
 //! The report of a backup, its warnings and its exit code.
 
+use operations::caller::Caller;
+use operations::checks::WITHHELD_REMEDIES;
+use operations::first_few::some_of;
+use operations::shortfall::Shortfall;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::TopicPartition;
 
 use super::save::Backup;
 use super::seen::{Seen, State};
-use super::{ARCHIVING_COMMAND, BackupArguments, WITHHELD_REMEDIES, tiering_command};
-use crate::caller::Caller;
-use crate::moves::some_of;
-use crate::shortfall::Shortfall;
+use super::{ARCHIVING_COMMAND, BackupArguments, tiering_command};
 
 const FACTS: &[Column] = &[column("store", "store"), column("complete", "complete")];
 const PARTITIONS: &[Column] = &[

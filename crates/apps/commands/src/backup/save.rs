@@ -7,6 +7,8 @@ use std::time::Duration;
 use client::ClientError;
 use client::admin::backup::BackupStatus;
 use client::admin::{Admin, FencedBrokers};
+use operations::caller::Caller;
+use operations::first_few::some_of;
 use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};
@@ -14,8 +16,6 @@ use types::{ErrorCode, NodeId, Offset, TopicPartition};
 
 use super::seen::{Seen, State};
 use super::{PAUSE, backup_failure};
-use crate::caller::Caller;
-use crate::moves::some_of;
 
 /// What a backup has found so far.
 #[derive(Debug, Default)]

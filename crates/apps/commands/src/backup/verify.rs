@@ -1,14 +1,13 @@
 //! `milena backup --verify`.
 
 use client::admin::Admin;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::first_few::named;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
-use super::{Steps, backup_failure};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::checks::named;
-use crate::restore;
+use super::{Steps, backup_failure, restored};
 
 const FACTS: &[Column] = &[
     column("catalog", "catalog_ms"),
@@ -38,13 +37,13 @@ pub(super) async fn verify(admin: &Admin, ask: &AskArguments, caller: &Caller<'_
         ("bytes", Value::bytes(found.bytes)),
         ("intact", found.losses.is_empty().into()),
         ("losses", Value::list(found.losses.clone())),
-        ("partitions", Value::list(found.partitions.iter().map(restore::row))),
+        ("partitions", Value::list(found.partitions.iter().map(restored::row))),
     ]);
     caller.show(
         ask,
         Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
     )?;
-    if let Some(shortfall) = restore::missing_records(&found).summary().filter(|_| found.losses.is_empty()) {
+    if let Some(shortfall) = restored::missing_records(&found).summary().filter(|_| found.losses.is_empty()) {
         caller.warn(shortfall);
     }
     let losses: Vec<_> = named(&found.losses).collect();

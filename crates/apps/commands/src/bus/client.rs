@@ -3,16 +3,16 @@
 //! *Invariant:* a change is sent once, unless the worker has refused it. A second attempt could publish an event twice, or miss the only answer with a secret.
 //! *Invariant:* the user of a program reaches rules and events only with the right to read the bus, also at a worker without logins.
 
+use operations::caller::Caller;
+use operations::rights;
+use operations::workers::json::{item, line, member};
+use operations::workers::{MEDIA_TYPE, Worker, if_found, segment, text};
 use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use web::client::{Method, StatusCode};
 
-use super::json::{item, line, member};
-use crate::caller::Caller;
 use crate::connector::session::Session;
-use crate::rights;
-use crate::workers::{MEDIA_TYPE, Worker, if_found, segment, text};
 
 /// The bus that exists without being created.
 pub(crate) const DEFAULT: &str = "default";

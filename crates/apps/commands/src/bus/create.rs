@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
+use operations::workers::json::{member, milliseconds};
+use operations::workers::{MEDIA_TYPE, object};
 use record_formats::duration;
 use schemas::json::Json;
 use terminal::failure::Failure;
@@ -10,9 +12,7 @@ use web::client::Method;
 
 use super::Changing;
 use super::client::{Bus, EXISTS, is_error, judged, parse_name, refused};
-use super::json::{member, milliseconds};
 use crate::connector::session::Session;
-use crate::workers::{MEDIA_TYPE, object};
 
 #[derive(Args, Clone, Debug)]
 pub struct CreateArguments {

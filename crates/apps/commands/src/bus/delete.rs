@@ -1,6 +1,7 @@
 //! `milena bus delete`.
 
 use clap::Args;
+use operations::workers::json::{count, counted};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Report, View};
@@ -8,7 +9,6 @@ use web::client::Method;
 
 use super::Changing;
 use super::client::{DEFAULT, parse_name, refused};
-use super::json::{count, counted};
 use crate::connector::session::Session;
 
 #[derive(Args, Clone, Debug)]

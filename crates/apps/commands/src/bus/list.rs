@@ -1,14 +1,13 @@
 //! `milena bus list` and `describe`.
 
+use operations::workers::status::router_state;
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
 use super::BusArguments;
 use super::client::Bus;
-use super::json::member;
 use crate::connector::session::Session;
-use crate::workers::text;
 
 const COLUMNS: &[Column] = &[
     column("BUS", "name"),
@@ -52,13 +51,4 @@ pub(super) async fn describe(arguments: &BusArguments, session: Session<'_>) -> 
 
 fn item(bus: &Bus<'_>, report: &Json) -> Value {
     bus.item(report, &[("state", router_state(report).into())])
-}
-
-/// That of a connector; or `MISSING`; or `UNUSED` for the default bus before its first use.
-pub(crate) fn router_state(report: &Json) -> &str {
-    match (member(report, "router"), member(report, "created_ms")) {
-        (Json::Null, Json::Null) => "UNUSED",
-        (Json::Null, _) => "MISSING",
-        (router, _) => text(router, "state"),
-    }
 }

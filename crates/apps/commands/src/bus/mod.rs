@@ -3,15 +3,15 @@
 //! | file beside the verbs | content |
 //! |---|---|
 //! | `client` | which worker has a bus, and requests to it |
-//! | `json` | the members of the worker's JSON, and the items of reports: pure |
+//! | `definition` | the options for patterns, conditions and transforms |
 //! | `events` | from the text of a file to CloudEvents: pure |
 //! | `progress` | how far a replay is, and what it lacks |
 
 pub(crate) mod client;
 mod create;
+pub(crate) mod definition;
 mod delete;
 mod events;
-pub(crate) mod json;
 mod list;
 pub(crate) mod progress;
 mod publish;
@@ -19,14 +19,13 @@ mod replay;
 mod sources;
 
 use clap::{Args, Subcommand};
+use operations::arguments::{AskArguments, ChangeArguments};
+use operations::caller::Caller;
+use operations::workers::WorkerArguments;
 use terminal::failure::Failure;
 
 use self::client::parse_name;
-pub(crate) use self::list::router_state;
-use crate::arguments::{AskArguments, ChangeArguments};
-use crate::caller::Caller;
 use crate::connector::session::{self, Verb};
-use crate::workers::WorkerArguments;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

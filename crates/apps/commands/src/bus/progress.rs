@@ -3,18 +3,17 @@
 use std::time::Duration;
 
 use clap::Args;
+use operations::caller::Caller;
+use operations::workers::json::{count, counted, is, line, parse_rate};
+use operations::workers::status::{RUNNING, router_state};
+use operations::workers::{PAUSE, segment, text};
 use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View, words};
 use tokio::time::{Instant, sleep};
 
 use super::client::Bus;
-use super::json::{count, counted, is, line, parse_rate};
-use super::router_state;
-use crate::caller::Caller;
 use crate::connector::session::Session;
-use crate::workers::status::RUNNING;
-use crate::workers::{PAUSE, segment, text};
 
 /// The time between two lines of progress, and the longest wait of a program.
 const STEP: Duration = Duration::from_secs(2);

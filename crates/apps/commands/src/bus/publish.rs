@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use operations::workers::items;
+use operations::workers::json::{each, item};
 use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View, words};
@@ -11,9 +13,7 @@ use web::client::Method;
 use super::Changing;
 use super::client::{Bus, judged, parse_name};
 use super::events::Events;
-use super::json::{each, item};
 use crate::connector::session::Session;
-use crate::workers::items;
 
 const BATCH: &str = "application/cloudevents-batch+json";
 const BATCH_EVENTS_MAX: usize = 10_000;

@@ -2,20 +2,20 @@
 
 use clap::Args;
 use io::Clock;
+use operations::arguments::past_time;
+use operations::first_few::named;
+use operations::workers::json::{counted, each, is, line, member, text_or_null};
+use operations::workers::{object, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, View, column, wide, words};
 use web::client::Method;
 
 use super::client::{missing, parse_name, refused};
-use super::json::{counted, each, is, line, member, text_or_null};
+use super::definition::pattern_text;
 use super::progress::{self, PaceArguments, has_ended};
 use super::{BusArguments, Changing, PartArguments};
-use crate::checks::named;
 use crate::connector::session::Session;
-use crate::past_time;
-use crate::rule::pattern_text;
-use crate::workers::{object, text};
 
 const COLUMNS: &[Column] = &[
     column("REPLAY", "name"),

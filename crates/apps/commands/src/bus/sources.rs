@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use operations::workers::json::{each, line, member, text_or_null};
+use operations::workers::{object, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, View, column};
 use web::client::Method;
 
 use super::client::{Bus, missing, refused};
-use super::json::{each, line, member, text_or_null};
 use super::{BusArguments, PartArguments};
 use crate::connector::session::Session;
-use crate::workers::{object, text};
 
 const COLUMNS: &[Column] =
     &[column("SOURCE", "name"), column("KIND", "kind"), column("AUTHOR", "author"), column("ADDRESS", "url")];

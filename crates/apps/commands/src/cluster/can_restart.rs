@@ -1,15 +1,15 @@
 //! `milena cluster can-restart`.
 
 use clap::Args;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, words};
 use types::NodeId;
 
 use super::cluster_state::ClusterState;
 use super::stop_effects::{EffectKind, StopEffect};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, missing};
 
 const FACTS: &[Column] = &[column("node", "name"), column("can restart", "can_restart")];
 

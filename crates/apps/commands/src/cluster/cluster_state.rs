@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
 use client::admin::{Admin, ClusterDescription, FencedBrokers, NodeDescription, QuorumDescription};
+use operations::connect::with_short_timeouts;
+use operations::reached::{self, Reached};
+use operations::replicas::{self, TopicReplicas};
 use types::NodeId;
 
 use super::stop_effects::{self, EffectKind, StopEffect};
-use crate::connect::with_short_timeouts;
-use crate::reached::{self, Reached};
-use crate::replicas::{self, TopicReplicas};
 
 /// A cluster at one moment.
 #[derive(Debug)]

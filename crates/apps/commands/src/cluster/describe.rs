@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use client::admin::{FencedBrokers, NodeDescription};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::reached::{self, Reached};
+use operations::replicas;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::NodeId;
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::reached::{self, Reached};
-use crate::replicas;
 
 const FACTS: &[Column] = &[
     column("cluster", "name"),

@@ -10,9 +10,8 @@ mod stop_effects;
 pub(crate) mod turn;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// What is done with the cluster.
 #[derive(Clone, Debug, Subcommand)]

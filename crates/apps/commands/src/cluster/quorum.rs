@@ -2,13 +2,12 @@
 
 use clap::Args;
 use client::admin::{FencedBrokers, QuorumDescription, QuorumReplica};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::controllers::{self, TriedController, has_fetched_lately};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::controllers::{self, TriedController, has_fetched_lately};
 
 const FACTS: &[Column] =
     &[column("leader", "leader"), column("epoch", "leader_epoch"), column("committed", "high_watermark")];

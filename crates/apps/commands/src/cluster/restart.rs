@@ -7,6 +7,10 @@ use clap::Args;
 use client::admin::Admin;
 use connection::connect_tcp;
 use io::Blocking;
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::{completion, missing};
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::log_output;
@@ -17,10 +21,6 @@ use types::NodeId;
 
 use super::cluster_state::{ClusterState, NodeAddress};
 use super::turn::Turn;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::{completion, missing};
 
 /// How long a connection to a node may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);

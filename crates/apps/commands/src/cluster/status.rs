@@ -2,6 +2,12 @@
 
 use clap::Args;
 use client::admin::QuorumDescription;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::controllers::{self, TriedController};
+use operations::reached;
+use operations::replicas::{self, Counts};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::NodeId;
@@ -9,12 +15,6 @@ use types::NodeId;
 use super::can_restart::yes_or_no;
 use super::cluster_state::ClusterState;
 use super::stop_effects::is_voting;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::controllers::{self, TriedController};
-use crate::reached;
-use crate::replicas::{self, Counts};
 
 const FACTS: &[Column] = &[
     column("cluster", "name"),

@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 
 use client::admin::{PartitionDescription, QuorumDescription, QuorumReplica};
+use operations::replicas::TopicReplicas;
 use terminal::output::{Value, words};
 use types::NodeId;
-
-use crate::replicas::TopicReplicas;
 
 /// A voter that runs fetches at least twice a second, and then has all that the leader had at its last fetch.
 const SILENT_MS: i64 = 3_000;
@@ -138,10 +137,10 @@ pub(super) fn is_voting(voter: &QuorumReplica, quorum: &QuorumDescription) -> bo
 
 #[cfg(test)]
 mod tests {
+    use operations::replicas::fixture;
     use types::{LeaderEpoch, Offset, Uuid};
 
     use super::*;
-    use crate::replicas::fixture;
 
     #[track_caller]
     fn check(

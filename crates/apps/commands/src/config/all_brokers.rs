@@ -5,10 +5,9 @@ use client::admin::{
     Admin, ConfigChange, ConfigEntry, ConfigResource, ConfigSource, FencedBrokers, ResourceType,
 };
 use config::DynamicKey;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use types::ErrorCode;
-
-use crate::caller::Caller;
 
 /// A broker's id, and its settings.
 type OfBroker = (String, Result<Vec<ConfigEntry>, ClientError>);

@@ -2,14 +2,15 @@
 
 use clap::Args;
 use client::admin::ConfigEntry;
+use operations::arguments::resource::ResourceArgument;
+use operations::arguments::{AskArguments, value};
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
-use super::resource::{ResourceArgument, entries, unknown_key};
-use super::{all_brokers, value};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::completion;
+use super::all_brokers;
+use super::resource::{entries, unknown_key};
 
 const COLUMNS: &[Column] = &[
     column("KEY", "name"),

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use client::admin::{ConfigEntry, ConfigResource};
+use operations::arguments::resource::ResourceArgument;
+use operations::arguments::{AskArguments, value};
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
-use super::resource::{ResourceArgument, entries};
-use super::value;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::completion;
+use super::resource::entries;
 
 const COLUMNS: &[Column] = &[column("KEY", "name"), column("LEFT", "left"), column("RIGHT", "right")];
 

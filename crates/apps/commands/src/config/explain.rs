@@ -3,12 +3,11 @@
 use clap::Args;
 use client::settings::{ClientKind, ConfigKey};
 use config::{DynamicEffect, KeyScope, KnownKey, NodeKey, key_of_variable};
+use operations::arguments::OutputArguments;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::output::suggest::or_nearest;
 use terminal::output::{Report, Value, View};
-
-use crate::arguments::OutputArguments;
-use crate::completion;
 
 /// The lines of a description: titles and fields.
 const LINES: &[(&str, &str)] = &[

@@ -7,12 +7,10 @@ mod explain;
 pub(crate) mod resource;
 mod set;
 mod unset;
-pub mod value;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

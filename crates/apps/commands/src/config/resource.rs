@@ -1,73 +1,20 @@
-//! Resources with keys, on the command line.
+//! Reads and changes the settings of a resource.
 
 use std::iter::once;
 
-use clap::ValueEnum;
 use client::admin::{Admin, ConfigChange, ConfigEntry, ConfigOperation, ConfigResource, ResourceType};
-use config::{KeyFamily, KnownKey, NodeKey};
+use config::{KnownKey, NodeKey};
+use operations::arguments::ChangeArguments;
+use operations::arguments::resource::key_family;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::{loss, missing};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
 use types::NodeId;
 
 use super::all_brokers;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::{loss, missing};
-
-/// Means the defaults of all brokers, in place of a broker's id.
-pub(crate) const ALL: &str = "all";
-
-/// Types of resources.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[allow(missing_docs, reason = "the names are Kafka's own")]
-pub enum ResourceArgument {
-    Topic,
-    Broker,
-    BrokerLogger,
-    ClientMetrics,
-    Group,
-}
-
-impl ResourceArgument {
-    pub(crate) fn resource_type(self) -> ResourceType {
-        match self {
-            Self::Topic => ResourceType::Topic,
-            Self::Broker => ResourceType::Broker,
-            Self::BrokerLogger => ResourceType::BrokerLogger,
-            Self::ClientMetrics => ResourceType::ClientMetrics,
-            Self::Group => ResourceType::Group,
-        }
-    }
-
-    /// The resource with this type and name.
-    pub(super) fn named(self, name: &str) -> Result<ConfigResource, Failure> {
-        let resource_type = self.resource_type();
-        let is_broker = matches!(self, Self::Broker | Self::BrokerLogger);
-        match name {
-            ALL if self == Self::Broker => Ok(ConfigResource::new(resource_type, "")),
-            id if is_broker && id.parse::<u32>().is_err() => Err(Failure::usage(
-                "node-id",
-                format!(
-                    "{id:?} is not a broker: give its id, or {ALL} for the settings that all brokers share"
-                ),
-            )),
-            name => Ok(ConfigResource::new(resource_type, name)),
-        }
-    }
-}
-
-/// The keys of a resource type; `None` for loggers, which may differ between brokers.
-pub(crate) fn key_family(resource_type: ResourceType) -> Option<KeyFamily> {
-    match resource_type {
-        ResourceType::Topic => Some(KeyFamily::Topic),
-        ResourceType::Broker => Some(KeyFamily::Broker),
-        ResourceType::ClientMetrics => Some(KeyFamily::ClientMetrics),
-        ResourceType::Group => Some(KeyFamily::Group),
-        ResourceType::BrokerLogger => None,
-    }
-}
 
 /// A broker answers for itself, so a request to one that does not exist would have to time out.
 async fn expect_broker(admin: &Admin, resource: &ConfigResource) -> Result<(), Failure> {
@@ -170,7 +117,7 @@ pub(super) fn alter(
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
         Failure::of_all(missing::settle(admin, altered).await.1)?;
         if is_about_letters && !arguments.dry_run {
-            crate::any_group::warn_of_rejected_letters(admin, &resource.name, caller).await;
+            operations::any_group::warn_of_rejected_letters(admin, &resource.name, caller).await;
         }
         Ok(())
     })?;

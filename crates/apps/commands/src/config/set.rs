@@ -2,13 +2,13 @@
 
 use clap::Args;
 use client::admin::{ConfigChange, ConfigOperation};
+use operations::arguments::resource::ResourceArgument;
+use operations::arguments::{ChangeArguments, value};
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 
-use super::resource::{ResourceArgument, alter};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::completion;
-use crate::config::value;
+use super::resource::alter;
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {

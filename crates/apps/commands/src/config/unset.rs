@@ -2,12 +2,13 @@
 
 use clap::Args;
 use client::admin::{ConfigChange, ConfigOperation};
+use operations::arguments::ChangeArguments;
+use operations::arguments::resource::ResourceArgument;
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 
-use super::resource::{ResourceArgument, alter};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::completion;
+use super::resource::alter;
 
 #[derive(Args, Clone, Debug)]
 pub struct UnsetArguments {

@@ -5,16 +5,16 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use clap::{Args, ValueHint};
+use operations::arguments::OutputArguments;
+use operations::caller::Caller;
+use operations::workers::json::line;
+use operations::workers::plugins::class_of;
+use operations::workers::{Config, Definition, json_of, program, text};
 use schemas::json::{Comments, Json};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 
 use super::session::text_of;
-use crate::arguments::OutputArguments;
-use crate::bus::json::line;
-use crate::caller::Caller;
-use crate::workers::plugins::class_of;
-use crate::workers::{Config, Definition, json_of, program, text};
 
 const REFUSED: &str = "refused";
 

@@ -3,15 +3,15 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use operations::arguments::{AskArguments, ChangeArguments, key_value};
+use operations::workers::plugins::{self, class_of};
+use operations::workers::status::Target;
+use operations::workers::{CLASS, Config, Definition, WorkerArguments};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Report;
 
 use super::session::{OUTCOME, Session, outcome, parse_name};
-use crate::arguments::{AskArguments, ChangeArguments};
-use crate::key_value;
-use crate::workers::plugins::{self, class_of};
-use crate::workers::status::Target;
-use crate::workers::{CLASS, Config, Definition, WorkerArguments};
+use super::validation;
 
 #[derive(Args, Clone, Debug)]
 pub struct DefinitionArguments {
@@ -76,7 +76,7 @@ pub(super) async fn create(arguments: &CreateArguments, session: Session<'_>) ->
         return Err(Failure::usage("connect", format!("{urls} have the plug-in: choose one with --connect")));
     };
     let worker = worker.hiding(&config).await?;
-    worker.validate(&config, &Config::new(), session.caller).await?;
+    validation::validate(&worker, &config, &Config::new(), session.caller).await?;
     let report = Report::one(outcome(&name, &worker, &arguments.change.done("created")), OUTCOME);
     if arguments.change.dry_run {
         return session.show(report);
@@ -93,7 +93,9 @@ pub(super) async fn validate(arguments: &ValidateArguments, session: Session<'_>
     let (name, Definition { config, .. }) = arguments.definition.read(&session)?;
     let mut items = Vec::new();
     for worker in plugins::having(&session.workers, class_of(&config)).await? {
-        let checked = worker.hiding(&config).await?.validate(&config, &Config::new(), session.caller).await;
+        let checked =
+            validation::validate(&worker.hiding(&config).await?, &config, &Config::new(), session.caller)
+                .await;
         checked.map_err(|it| if session.workers.len() > 1 { it.about(worker.url()) } else { it })?;
         items.push(outcome(&name, worker, &format!("is valid at {}", worker.url())));
     }

@@ -3,16 +3,16 @@
 use std::num::NonZeroUsize;
 
 use clap::{ArgGroup, Args};
+use operations::arguments::{AskArguments, ChangeArguments};
+use operations::completion;
+use operations::workers::WorkerArguments;
 use terminal::failure::Failure;
 
 use super::lag;
 use super::session::{Session, parse_name};
-use crate::arguments::{AskArguments, ChangeArguments};
-use crate::completion;
 use crate::group::dead_letters::list::{DeadLettersArguments, list_letters};
 use crate::group::dead_letters::send_back::{RouteArguments, SendBackArguments, send_letters};
 use crate::group::dead_letters::{LetterArguments, LetterRange, Sink};
-use crate::workers::WorkerArguments;
 
 const HEADERS_KEY: &str = "errors.deadletterqueue.context.headers.enable";
 

@@ -1,13 +1,13 @@
 //! `milena connector describe`. Its JSON is also a file for `create` and `set`.
 
+use operations::workers::connector::Connector;
+use operations::workers::shortened;
+use operations::workers::status::Part;
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
 
 use super::session::Session;
 use super::{NameArguments, lag, list};
-use crate::workers::connector::Connector;
-use crate::workers::shortened;
-use crate::workers::status::Part;
 
 const PAGE: View = View::Pages {
     facts: &[

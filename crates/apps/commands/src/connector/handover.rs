@@ -1,6 +1,6 @@
 //! Where a move begins or goes on: pure rules. A move keeps no notes, because the states of the two connectors tell how far it is.
 
-use crate::workers::status::{PAUSED, STOPPED, Status, Target, UNASSIGNED};
+use operations::workers::status::{PAUSED, STOPPED, Status, Target, UNASSIGNED};
 
 /// The first thing that is left to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ pub(super) fn stage(
 
 #[test]
 fn a_move_goes_on_only_from_states_in_which_it_loses_nothing() {
-    use crate::workers::status::{FAILED, Part, RUNNING};
+    use operations::workers::status::{FAILED, Part, RUNNING};
     let status = |state: &str, worker: &str| Status {
         connector: Part {
             task: None,

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use client::admin::{Admin, FencedBrokers, OffsetSpec};
 use client::consumer::IsolationLevel;
 use java_pattern::LinearPattern;
+use operations::connect::with_short_timeouts;
+use operations::workers::connector::Connector;
+use operations::workers::{Worker, segment};
 use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
 use types::{ErrorCode, TopicPartition};
 
 use super::session::Session;
-use crate::connect::with_short_timeouts;
-use crate::workers::connector::Connector;
-use crate::workers::{Worker, segment};
 
 /// The lag of each of the connectors of one Connect cluster, in offsets. Warns if one cannot be read.
 pub(crate) async fn of_all(session: &Session<'_>, connectors: &[Connector]) -> Vec<Option<i64>> {

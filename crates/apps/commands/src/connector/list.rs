@@ -1,17 +1,16 @@
 //! `milena connector list`.
 
 use clap::Args;
+use operations::arguments::{AskArguments, patterns};
+use operations::workers::connector::Connector;
+use operations::workers::plugins::{class_of, simple_name};
+use operations::workers::status::{Part, RUNNING};
+use operations::workers::{WorkerArguments, shortened};
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column, wide};
 
 use super::lag;
 use super::session::Session;
-use crate::arguments::AskArguments;
-use crate::patterns;
-use crate::workers::connector::Connector;
-use crate::workers::plugins::{class_of, simple_name};
-use crate::workers::status::{Part, RUNNING};
-use crate::workers::{WorkerArguments, shortened};
 
 const COLUMNS: &[Column] = &[
     column("CONNECTOR", "name"),

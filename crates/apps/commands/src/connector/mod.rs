@@ -1,4 +1,4 @@
-//! `milena connector`: the connectors of any Connect cluster. [`crate::workers`] is the client.
+//! `milena connector`: the connectors of any Connect cluster. [`operations::workers`] is the client.
 //!
 //! | file beside the verbs | content |
 //! |---|---|
@@ -20,15 +20,16 @@ pub(crate) mod session;
 mod set;
 mod snapshot;
 mod state;
+mod validation;
 
 use clap::{Args, Subcommand};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::workers::WorkerArguments;
+use operations::workers::status::Target;
 use terminal::failure::Failure;
 
 use self::session::{change, parse_name, read};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::workers::WorkerArguments;
-use crate::workers::status::Target;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -4,18 +4,19 @@
 //! The copy comes first, so that a destination which refuses it causes no pause.
 
 use clap::{Args, ValueHint};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::workers::connector::Connector;
+use operations::workers::plugins::{self, class_of};
+use operations::workers::status::Target;
+use operations::workers::{Config, Worker, WorkerArguments, has_placeholder};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Report;
 use web::client::Method;
 
 use super::handover::{self, Stage};
 use super::session::{OUTCOME, Session, outcome, parse_name};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::workers::connector::Connector;
-use crate::workers::plugins::{self, class_of};
-use crate::workers::status::Target;
-use crate::workers::{Config, Worker, WorkerArguments, has_placeholder};
+use super::validation;
 
 /// How often the offsets are compared. A task that ends slowly may commit once more after the first copy.
 const COMPARISONS_MAX: usize = 4;
@@ -122,7 +123,7 @@ async fn check(
             ));
         }
         plugins::having(std::slice::from_ref(to), class_of(&old.config)).await?;
-        to.validate(&old.config, &Config::new(), caller).await?;
+        validation::validate(to, &old.config, &Config::new(), caller).await?;
         old.offsets().await?;
     }
     // Two stopped connectors do not show which is the copy. A user who turns back must not replace the offsets by those of the copy.

@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use operations::arguments::ChangeArguments;
+use operations::workers::offsets::Offsets;
+use operations::workers::status::Target;
+use operations::workers::{WorkerArguments, has_placeholder};
 use schemas::json::{Comments, Json};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
 use web::client::Method;
 
 use super::session::{Session, parse_name};
-use crate::arguments::ChangeArguments;
-use crate::workers::offsets::Offsets;
-use crate::workers::status::Target;
-use crate::workers::{WorkerArguments, has_placeholder};
 
 const COLUMNS: &[Column] = &[column("PARTITION", "partition"), column("OFFSET", "offset")];
 

@@ -1,13 +1,13 @@
 //! `milena connector plugins`.
 
 use clap::Args;
+use operations::arguments::AskArguments;
+use operations::workers::WorkerArguments;
+use operations::workers::plugins::having;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
 use super::session::Session;
-use crate::arguments::AskArguments;
-use crate::workers::WorkerArguments;
-use crate::workers::plugins::having;
 
 const COLUMNS: &[Column] = &[
     column("CLASS", "name"),

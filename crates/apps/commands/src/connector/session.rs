@@ -6,16 +6,15 @@ use std::path::Path;
 use std::pin::Pin;
 
 use client::admin::Admin;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::rights;
+use operations::workers::connector::Connector;
+use operations::workers::{Definition, Worker, WorkerArguments};
 use record_formats::input;
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::rights;
-use crate::workers::connector::Connector;
-use crate::workers::{Definition, Worker, WorkerArguments};
 
 /// Enough for the offsets of a hundred thousand partitions.
 const FILE_BYTES_MAX: usize = 16 << 20;

@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueHint};
+use operations::arguments::{ChangeArguments, key_value};
+use operations::workers::connector::Connector;
+use operations::workers::plugins::class_of;
+use operations::workers::{CLASS, Config, WorkerArguments, shortened};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Column, Report, Value, View, column};
 
 use super::session::{Session, parse_name};
-use crate::arguments::ChangeArguments;
-use crate::key_value;
-use crate::workers::connector::Connector;
-use crate::workers::plugins::class_of;
-use crate::workers::{CLASS, Config, WorkerArguments, shortened};
+use super::validation;
 
 const COLUMNS: &[Column] = &[
     column("SETTING", "name"),
@@ -61,7 +61,7 @@ pub(super) async fn set(arguments: &SetArguments, session: Session<'_>) -> Resul
     if changed.is_empty() {
         session.caller.advise("the connector has these settings already");
     } else {
-        connector.worker.validate(&after, before, session.caller).await?;
+        validation::validate(&connector.worker, &after, before, session.caller).await?;
         if !arguments.change.dry_run {
             connector.configure(&after, &changed).await?;
             connector.forget_topics(&changed).await;

@@ -3,6 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
+use operations::arguments::ChangeArguments;
+use operations::workers::connector::Connector;
+use operations::workers::plugins::{class_of, simple_name};
+use operations::workers::status::Target;
+use operations::workers::{WorkerArguments, object};
 use schemas::json::{Comments, Json};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Report;
@@ -10,11 +15,6 @@ use tokio::time::{Instant, sleep};
 use web::client::Method;
 
 use super::session::{OUTCOME, Session, outcome, parse_name};
-use crate::arguments::ChangeArguments;
-use crate::workers::connector::Connector;
-use crate::workers::plugins::{class_of, simple_name};
-use crate::workers::status::Target;
-use crate::workers::{WorkerArguments, object};
 
 const CLASSES: [&str; 3] = ["Postgres", "MySql", "MariaDb"];
 const SIGNALS: &str = "milena_signals";

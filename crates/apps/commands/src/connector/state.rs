@@ -1,16 +1,16 @@
 //! `milena connector pause`, `resume`, `stop`, `restart` and `delete`.
 
 use clap::Args;
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::workers::WorkerArguments;
+use operations::workers::connector::Connector;
+use operations::workers::status::{STOPPED, Target};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value};
 use web::client::Method;
 
 use super::session::{OUTCOME, Session, change, outcome, parse_name};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::workers::WorkerArguments;
-use crate::workers::connector::Connector;
-use crate::workers::status::{STOPPED, Target};
 
 #[derive(Args, Clone, Debug)]
 pub struct NamesArguments {

@@ -3,6 +3,7 @@
 mod decoding;
 mod group;
 mod member;
+mod offset;
 mod partitions;
 mod reading;
 mod share;
@@ -13,6 +14,10 @@ use clap::{Args, ValueEnum};
 use client::NetworkClient;
 use client::consumer::ConsumerConfig;
 use client::settings::ClientKind;
+use operations::arguments::{ClusterArguments, key_value, separator};
+use operations::caller::Caller;
+use operations::registry::RegistryArguments;
+use operations::{completion, connect};
 use record_formats::datetime;
 use record_formats::printer::{Layout, Printer, Selection, Stop, Table, Undecoded};
 use record_formats::record_format::RecordFormat;
@@ -20,12 +25,8 @@ use terminal::failure::Failure;
 use terminal::logging;
 use terminal::logging::LogArguments;
 
-use super::arguments::ClusterArguments;
-use super::caller::Caller;
-use super::offset_argument::OffsetArgument;
-use super::registry::RegistryArguments;
-use super::rule::SelectionArguments;
-use super::{completion, connect, key_value, separator};
+use self::offset::OffsetArgument;
+use crate::bus::definition::SelectionArguments;
 
 /// Options of `milena consume`.
 #[derive(Args, Clone, Debug)]

@@ -7,9 +7,8 @@ use record_formats::printer::{Printer, Stop};
 use record_loops::consume::print_until;
 use types::Offset;
 
-use super::ConsumeArguments;
-use super::reading;
-use crate::offset_argument::OffsetArgument;
+use super::offset::OffsetArgument;
+use super::{ConsumeArguments, reading};
 
 /// Reads the partitions without a group, until everything is printed.
 pub(super) async fn print_records(

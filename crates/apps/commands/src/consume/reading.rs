@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use client::{ClientError, NetworkClient};
+use operations::arguments::patterns;
+use operations::missing;
 use terminal::failure::Failure;
 use terminal::log_output;
 use types::{Offset, PartitionIndex, TopicPartition};
 
 use super::ConsumeArguments;
-use crate::{missing, patterns};
 
 pub(super) type Offsets = BTreeMap<TopicPartition, Offset>;
 

@@ -7,6 +7,7 @@ use client::consumer::IsolationLevel;
 use client::settings::ClientKind;
 use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareConsumerConfig};
 use client::{ClientError, NetworkClient};
+use operations::{connect, refusals};
 use record_formats::printer::{Printer, Stop};
 use terminal::failure::Failure;
 use terminal::stop_signals::StopSignals;
@@ -15,7 +16,6 @@ use types::ErrorCode;
 
 use super::reading::Offsets;
 use super::{ConsumeArguments, member, reading};
-use crate::{connect, refusals};
 
 /// The options that choose records, or another kind of group. In a share group, the group's settings choose for all members.
 pub(super) const CONFLICTS: [&str; 12] = [

@@ -1,10 +1,10 @@
 //! `milena ctx delete`.
 
 use clap::Args;
+use operations::completion;
 use terminal::failure::Failure;
 
 use super::EditArguments;
-use crate::completion;
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {

@@ -1,11 +1,10 @@
 //! `milena ctx list`.
 
 use clap::Args;
+use operations::arguments::OutputArguments;
+use operations::contexts::{Contexts, VARIABLE};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use super::contexts::{Contexts, VARIABLE};
-use crate::arguments::OutputArguments;
 
 const COLUMNS: &[Column] =
     &[column("NAME", "name"), column("CURRENT", "current"), column("SERVERS", "bootstrap_server")];

@@ -1,17 +1,15 @@
 //! `milena ctx`: names for clusters, in place of `--bootstrap-server`.
 
-pub(crate) mod contexts;
 mod delete;
 mod list;
 mod make_current;
 mod set;
 
 use clap::{Args, Subcommand};
+use operations::arguments::OutputArguments;
+use operations::contexts::Contexts;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-
-use self::contexts::Contexts;
-use crate::arguments::OutputArguments;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

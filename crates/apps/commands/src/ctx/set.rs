@@ -6,15 +6,15 @@ use std::time::Duration;
 use clap::{Args, ValueHint};
 use client::settings::ClientKind;
 use connection::client_settings;
+use operations::completion;
+use operations::contexts::Context;
+use operations::registry::Registry;
+use operations::workers::WorkerSettings;
 use record_formats::registry;
 use registry_client::Settings;
 use terminal::failure::Failure;
 
 use super::EditArguments;
-use super::contexts::Context;
-use crate::completion;
-use crate::registry::Registry;
-use crate::workers::WorkerSettings;
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {

@@ -1,11 +1,10 @@
 //! `milena feature list`.
 
 use clap::Args;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
 
 const COLUMNS: &[Column] =
     &[column("NAME", "name"), column("LEVEL", "level"), column("FROM", "min"), column("TO", "max")];

@@ -4,9 +4,8 @@ mod list;
 mod set;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use clap::Args;
 use client::admin::{FeatureDirection, FeatureUpdate};
 use metadata::MetadataVersion;
+use operations::arguments::{ChangeArguments, key_value};
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, key_value, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {

@@ -3,14 +3,13 @@
 use clap::Args;
 use client::ClientError;
 use client::admin::Outcomes;
+use operations::any_group::{self, Described};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::{completion, missing, rights};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::ErrorCode;
-
-use crate::any_group::Described;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{any_group, completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {

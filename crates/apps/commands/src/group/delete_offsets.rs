@@ -3,14 +3,13 @@
 use clap::Args;
 use client::ClientError;
 use client::admin::GroupDescription;
+use operations::any_group::{Group, GroupType};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::{completion, missing, rights};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, TopicPartition};
-
-use crate::any_group::{Group, GroupType};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteOffsetsArguments {

@@ -5,17 +5,16 @@ use std::collections::BTreeMap;
 use clap::Args;
 use client::admin::{Admin, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
+use operations::any_group::{self, Described, Group, GroupType};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::{completion, extent, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide, words};
 use types::{ErrorCode, TopicPartition};
 
 use super::tasks;
-use crate::any_group::{self, Described, Group, GroupType};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::topic::extent;
-use crate::{completion, missing};
 
 const FACTS: &[Column] = &[
     column("group", "name"),

@@ -4,17 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use client::admin::{Admin, GroupMember, Outcomes};
+use operations::any_group::{Group, GroupType};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::first_few::some_of;
+use operations::{by_broker, completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::NodeId;
 use waits::{FlightState, QueueReport, RecordsInFlight};
-
-use crate::any_group::{Group, GroupType};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::moves::some_of;
-use crate::{by_broker, completion, missing};
 
 const FACTS: &[Column] = &[column("records in flight", "records"), column("not listed", "unlisted_records")];
 

@@ -2,12 +2,11 @@
 
 use clap::Args;
 use client::admin::GroupsFilter;
+use operations::arguments::{AskArguments, patterns};
+use operations::by_broker;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{by_broker, patterns};
 
 const COLUMNS: &[Column] = &[
     column("NAME", "name"),

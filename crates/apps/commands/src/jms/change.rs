@@ -4,17 +4,17 @@ use std::slice;
 
 use client::ErrorCode;
 use client::admin::Admin;
+use operations::caller::Caller;
+use operations::jms::{self, Entry};
+use operations::loss;
+use operations::rights::ALTER;
+use operations::workers::json::{count, is};
+use operations::workers::{items, segment, text};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use web::client::Method;
 
 use super::ChangingArguments;
-use super::servers::{self, Entry};
-use crate::bus::json::{count, is};
-use crate::caller::Caller;
-use crate::loss;
-use crate::rights::ALTER;
-use crate::workers::{items, segment, text};
 
 pub(super) fn purge(arguments: &ChangingArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     change(arguments, caller, "purged", async |entry, _| {
@@ -94,11 +94,9 @@ fn change(
     work: impl AsyncFnOnce(&Entry, &Admin) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let kind = caller.ask(&change.ask, async |admin| {
-        let entry = servers::named(
-            servers::entries(servers, admin, &change.ask.cluster, caller, ALTER).await?,
-            name,
-        )?
-        .remove(0);
+        let entry =
+            jms::named(jms::entries(servers, admin, &change.ask.cluster, caller, ALTER).await?, name)?
+                .remove(0);
         work(&entry, admin).await.map(|()| entry.kind)
     })?;
     let item = Value::object([

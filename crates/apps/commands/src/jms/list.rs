@@ -1,12 +1,12 @@
 //! `milena jms list` and `describe`.
 
+use operations::caller::Caller;
+use operations::jms::{self, Entry};
+use operations::rights::DESCRIBE;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, View, column, wide};
 
-use super::servers::{self, Entry};
 use super::{NameArguments, Reading};
-use crate::caller::Caller;
-use crate::rights::DESCRIBE;
 
 const COLUMNS: &[Column] = &[
     column("NAME", "name"),
@@ -50,7 +50,7 @@ const CONSUMERS: &[Column] = &[
 impl Reading {
     pub(crate) fn entries(&self, caller: &Caller<'_>) -> Result<Vec<Entry>, Failure> {
         caller.ask(&self.ask, async |admin| {
-            servers::entries(&self.servers, admin, &self.ask.cluster, caller, DESCRIBE).await
+            jms::entries(&self.servers, admin, &self.ask.cluster, caller, DESCRIBE).await
         })
     }
 }
@@ -66,7 +66,7 @@ pub(super) fn describe(
     NameArguments { name, how }: &NameArguments,
     caller: &Caller<'_>,
 ) -> Result<(), Failure> {
-    let items = servers::named(how.entries(caller)?, name)?.iter().map(Entry::item).collect();
+    let items = jms::named(how.entries(caller)?, name)?.iter().map(Entry::item).collect();
     caller.show(
         &how.ask,
         Report::many(items, View::Pages { facts: FACTS, tables: &[("consumers", CONSUMERS)] }),

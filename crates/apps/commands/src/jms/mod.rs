@@ -2,14 +2,12 @@
 
 mod change;
 mod list;
-pub(crate) mod servers;
 
-use clap::{Args, Subcommand, ValueHint};
+use clap::{Args, Subcommand};
+use operations::arguments::{AskArguments, ChangeArguments};
+use operations::caller::Caller;
+use operations::jms::ServerArguments;
 use terminal::failure::Failure;
-
-use crate::arguments::{AskArguments, ChangeArguments};
-use crate::caller::Caller;
-pub use servers::announced;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
@@ -25,14 +23,6 @@ pub enum JmsVerb {
     /// Delete a durable subscription; or a queue or topic, with its records and subscriptions
     #[command(visible_alias = "rm")]
     Delete(ChangingArguments),
-}
-
-/// How to reach the servers.
-#[derive(Args, Clone, Debug)]
-pub struct ServerArguments {
-    /// The HTTP API of each server, separated by commas [default: those that the cluster knows, else port 15672 of the first broker].
-    #[arg(long, value_name = "URL", value_delimiter = ',', value_hint = ValueHint::Url, help_heading = "Cluster")]
-    pub amqp: Vec<String>,
 }
 
 /// Options of a verb that changes nothing.

@@ -7,14 +7,14 @@ use std::time::Duration;
 use client::admin::Admin;
 use config::Properties;
 use connection::block_on;
+use operations::arguments::ClusterArguments;
+use operations::connect::{self, with_short_timeouts};
 use tempfile::TempDir;
 use terminal::failure::Failure;
 use terminal::properties_file;
 use tokio::runtime::Runtime;
 
 use super::{stopped, tell};
-use crate::arguments::ClusterArguments;
-use crate::connect::{self, with_short_timeouts};
 
 pub(super) struct Cluster {
     runtime: Runtime,

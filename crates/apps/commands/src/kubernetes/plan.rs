@@ -6,12 +6,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use config::{ConfigWarning, KnownKey, NodeConfig, Properties};
+use operations::arguments::value;
 use record_formats::duration;
 use serde::{Deserialize, Serialize};
 use terminal::failure::Failure;
 
 use super::stopped;
-use crate::config::value;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -3,6 +3,7 @@
 use client::admin::acls::{
     Acl, AclFilter, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
+use operations::acls::{self, principal};
 use terminal::failure::Failure;
 
 use super::api::Api;
@@ -10,7 +11,6 @@ use super::cluster::Cluster;
 use super::memory::Memory;
 use super::plan::{AclRule, Plan};
 use super::{stopped, tell};
-use crate::acl::{principal, report};
 use crate::security::grant::has_password;
 
 /// Creates the ACLs of the values, and removes the users and ACLs that earlier values had. Others are left alone.
@@ -26,11 +26,11 @@ pub(super) fn rights(api: &Api, cluster: &Cluster, plan: &Plan, memory: &mut Mem
     if !wanted.is_empty() {
         let outcomes = cluster.wait(admin.create_acls(&wanted))?;
         Failure::of_all(outcomes.into_values().filter_map(Result::err).map(Failure::from))?;
-        wanted.iter().for_each(|acl| tell(report::text(acl)));
+        wanted.iter().for_each(|acl| tell(acls::text(acl)));
     }
     for acl in acls(&gone_rules)?.iter().filter(|acl| !wanted.contains(acl)) {
         cluster.wait(admin.delete_acls(&exactly(acl)))?;
-        tell(format_args!("{}: deleted", report::text(acl)));
+        tell(format_args!("{}: deleted", acls::text(acl)));
     }
     let known = cluster.wait(admin.describe_scram_credentials(None))?;
     for user in gone_users.iter().filter(|user| known.contains_key(*user)) {

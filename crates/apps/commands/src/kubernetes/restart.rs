@@ -4,6 +4,9 @@ use std::time::Duration;
 
 use clap::Args;
 use config::Properties;
+use operations::arguments::ClusterArguments;
+use operations::connect::Connection;
+use operations::first_few::some_of;
 use record_formats::duration;
 use serde_json::json;
 use terminal::failure::Failure;
@@ -15,11 +18,8 @@ use super::api::{self, Api, PODS, STATEFUL_SETS, text};
 use super::cluster::Cluster;
 use super::pods::{self, Pod, Wait};
 use super::{lease, pause, stopped, tell};
-use crate::arguments::ClusterArguments;
 use crate::cluster::cluster_state::ClusterState;
 use crate::cluster::turn::Turn;
-use crate::connect::Connection;
-use crate::moves::some_of;
 
 #[derive(Args, Clone, Debug)]
 pub struct RestartArguments {

@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 
 use client::admin::{ConfigEntry, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType};
+use operations::arguments::value;
+use operations::replicas::{self, TopicReplicas};
 use terminal::failure::Failure;
 
 use super::cluster::Cluster;
 use super::plan::{Plan, Topic};
 use super::tell;
-use crate::config::value;
-use crate::replicas::{self, TopicReplicas};
 use crate::topic::storage_plan::Storage;
 
 const TOPICS_PER_REQUEST: usize = 50;

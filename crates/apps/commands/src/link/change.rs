@@ -2,13 +2,13 @@
 
 use clap::Args;
 use client::admin::links::{GivenSetting, LinkAction, LinkRequest};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
 use super::named;
 use super::source::SourceArguments;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
 
 #[derive(Args, Clone, Debug)]
 pub struct NameArguments {

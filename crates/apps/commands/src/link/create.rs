@@ -3,15 +3,15 @@
 use clap::Args;
 use client::admin::links::{DescribedLink, LINKING_FEATURE, LinkAction, LinkRequest};
 use client::admin::{Admin, Effect, FeatureDirection, FeatureUpdate};
+use operations::arguments::{AskArguments, ChangeArguments};
+use operations::caller::Caller;
+use operations::missing;
+use operations::registry::RegistryArguments;
 use terminal::failure::Failure;
 
 use super::schemas::Registries;
 use super::source::SourceArguments;
 use super::{ask, named, shown, without_problems};
-use crate::arguments::{AskArguments, ChangeArguments};
-use crate::caller::Caller;
-use crate::missing;
-use crate::registry::RegistryArguments;
 
 #[derive(Args, Clone, Debug)]
 pub struct CheckArguments {

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use clap::Args;
 use client::admin::links::{LINKING_FEATURE, LinkAction, LinkRequest, LinkState};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::mirrors;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, View, column, wide};
 use tokio::time::{Instant, sleep};
 
 use super::{ask, named, shown};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
 
 /// The time left is estimated from the fall of the lag within this time.
 const SAMPLE: Duration = Duration::from_secs(2);
@@ -62,11 +63,11 @@ pub(super) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
     let (link, left_ms) = caller.ask(&arguments.ask, async |admin| {
         let (first, asked_at) =
             (ask(admin, LinkAction::Describe, named(&arguments.name)).await?, Instant::now());
-        let before = shown::lag(&first.mirrors).filter(|_| first.state == LinkState::Mirroring.code());
+        let before = mirrors::lag(&first.mirrors).filter(|_| first.state == LinkState::Mirroring.code());
         let Some(before @ 1..) = before else { return Ok((first, before)) };
         sleep(SAMPLE).await;
         let second = ask(admin, LinkAction::Describe, named(&arguments.name)).await?;
-        let falling = shown::lag(&second.mirrors).filter(|lag| *lag < before);
+        let falling = mirrors::lag(&second.mirrors).filter(|lag| *lag < before);
         let left_ms = falling
             .map(|lag| (lag as f64 / (before - lag) as f64 * asked_at.elapsed().as_millis() as f64) as i64);
         Ok((second, left_ms))

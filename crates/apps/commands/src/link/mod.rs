@@ -12,9 +12,8 @@ mod stop;
 use clap::Subcommand;
 use client::admin::Admin;
 use client::admin::links::{DescribedLink, LinkAction, LinkRequest};
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

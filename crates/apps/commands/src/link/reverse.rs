@@ -4,6 +4,10 @@ use std::time::Duration;
 
 use clap::Args;
 use client::admin::links::{DescribedLink, LinkAction, LinkRequest, LinkState};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::mirrors;
+use operations::registry::RegistryArguments;
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::words;
@@ -13,9 +17,6 @@ use super::create::{enable_feature, plan};
 use super::schemas::Registries;
 use super::source::SourceArguments;
 use super::{ask, named, shown, without_problems};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::registry::RegistryArguments;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -54,7 +55,7 @@ pub(super) fn reverse(arguments: &ReverseArguments, caller: &Caller<'_>) -> Resu
             return caller.show(&change.ask, shown::with_findings(&plan, shown::item(&plan, None), &cuts.join("\n"))).and(is_possible);
         }
         cuts.iter().for_each(|cut| caller.warn(cut.clone()));
-        plan.findings.iter().filter(|_| !cuts.is_empty()).for_each(|it| caller.note(shown::finding_text(it)));
+        plan.findings.iter().filter(|_| !cuts.is_empty()).for_each(|it| caller.note(mirrors::finding_text(it)));
         if !cuts.is_empty() && !arguments.yes {
             return Err(Failure::usage("yes", "add --yes to make these topics read-only mirrors; the removed records are kept in stray directories"));
         }
@@ -62,7 +63,7 @@ pub(super) fn reverse(arguments: &ReverseArguments, caller: &Caller<'_>) -> Resu
         let (mut link, deadline) = (ask(admin, LinkAction::Reverse, request).await?, Instant::now() + arguments.wait);
         while let Some(mirror) = link.mirrors.iter().find(|it| it.state == LinkState::Cutting.code()) {
             if Instant::now() > deadline {
-                let wait = shown::wait(mirror).unwrap_or("its replicas are at work");
+                let wait = mirrors::wait(mirror).unwrap_or("its replicas are at work");
                 return Err(Failure::runtime("link", format!("{} is not cut yet ({wait}); the cluster goes on by itself", mirror.topic)));
             }
             sleep(POLL_INTERVAL).await;

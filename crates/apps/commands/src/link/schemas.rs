@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use client::admin::links::{DescribedLink, GivenSetting, LinkFinding};
 use client::admin::{Admin, FencedBrokers};
+use operations::arguments::ClusterArguments;
+use operations::registry::RegistryArguments;
 use record_formats::registry::failure;
 use registry_client::{RegistryClient, Settings};
 use schemas::json::Json;
 use terminal::failure::Failure;
-
-use crate::arguments::ClusterArguments;
-use crate::registry::RegistryArguments;
 
 /// The registries on both sides of a link.
 pub(super) struct Registries {

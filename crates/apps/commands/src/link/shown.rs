@@ -1,6 +1,7 @@
 //! Links for people and programs.
 
-use client::admin::links::{DescribedLink, DescribedMirror, LinkFinding, LinkState, MirrorPartition};
+use client::admin::links::{DescribedLink, LinkState};
+use operations::mirrors::{finding_text, known, lag, lag_ms, wait};
 use terminal::output::{Column, Format, Report, Value, View, column, words};
 
 const FACTS: &[Column] = &[
@@ -39,40 +40,6 @@ const TABLES: &[(&str, &[Column])] =
     &[("topics", TOPICS), ("partitions", PARTITIONS), ("groups", GROUPS), ("settings", SETTINGS)];
 const PLANNED: &[Column] =
     &[column("TOPIC", "name"), column("PARTITIONS", "partition_count"), column("OFFSETS", "lag")];
-
-fn known(number: i64) -> Option<i64> {
-    (number >= 0).then_some(number)
-}
-
-fn copied(mirrors: &[DescribedMirror]) -> impl Iterator<Item = &MirrorPartition> {
-    mirrors.iter().filter(|it| it.state != LinkState::Stopped.code()).flat_map(|it| &it.partitions)
-}
-
-/// The offsets of the source that these mirrors lack; `None` if that is unknown for a partition.
-pub(crate) fn lag(mirrors: &[DescribedMirror]) -> Option<i64> {
-    copied(mirrors).try_fold(0_i64, |sum, it| {
-        Some(sum.saturating_add((known(it.source_end)? - known(it.end_offset)?).max(0)))
-    })
-}
-
-/// How far the most lagging partition is behind, of those that know it.
-pub(crate) fn lag_ms(mirrors: &[DescribedMirror]) -> Option<i64> {
-    copied(mirrors).filter_map(|it| known(it.lag_ms)).max()
-}
-
-/// What the first waiting partition of a mirror waits for.
-pub(crate) fn wait(mirror: &DescribedMirror) -> Option<&str> {
-    mirror.partitions.iter().map(|it| it.wait.as_str()).find(|it| !it.is_empty())
-}
-
-/// With its topic.
-pub(crate) fn finding_text(finding: &LinkFinding) -> String {
-    if finding.topic.is_empty() {
-        finding.text.clone()
-    } else {
-        format!("{}: {}", finding.topic, finding.text)
-    }
-}
 
 fn duration(ms: Option<i64>) -> Value {
     ms.map(Value::duration_ms).into()

@@ -4,10 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use client::admin::links::GivenSetting;
+use operations::arguments::{key_value, value};
 use terminal::failure::Failure;
-
-use crate::config::value;
-use crate::key_value;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Source")]

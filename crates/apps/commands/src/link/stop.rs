@@ -5,17 +5,17 @@ use std::time::Duration;
 use clap::Args;
 use client::admin::Admin;
 use client::admin::links::{DescribedLink, LinkAction, LinkRequest, LinkState};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::shortfall::Shortfall;
+use operations::{first_few, mirrors};
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Report, words};
 use tokio::time::{Instant, sleep};
 
 use super::{ask, named, shown, without_problems};
-use crate::arguments::ChangeArguments;
 use crate::backup::Steps;
-use crate::caller::Caller;
-use crate::checks;
-use crate::shortfall::Shortfall;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -66,7 +66,7 @@ pub(super) fn promote(arguments: &PromoteArguments, caller: &Caller<'_>) -> Resu
                 break link;
             }
             let lag =
-                shown::lag(&link.mirrors).map_or("an unknown number of".to_owned(), |lag| lag.to_string());
+                mirrors::lag(&link.mirrors).map_or("an unknown number of".to_owned(), |lag| lag.to_string());
             let step = format!("the mirrors lack {lag} offsets{}", waits(&link));
             if change.dry_run || Instant::now() > deadline {
                 return Err(Failure::runtime("link", format!("{step}; nothing is promoted")));
@@ -90,7 +90,7 @@ pub(super) fn fail_over(
         let is_needed = link.mirrors.iter().any(|it| !matches!(LinkState::of(it.state), LinkState::Stopping | LinkState::Stopped));
         let shortfall = losses(&link);
         shortfall.sentences().iter().for_each(|loss| caller.warn(loss.clone()));
-        link.findings.iter().filter(|it| !it.is_problem).for_each(|it| caller.note(shown::finding_text(it)));
+        link.findings.iter().filter(|it| !it.is_problem).for_each(|it| caller.note(mirrors::finding_text(it)));
         if !change.dry_run {
             if is_needed && !yes {
                 return Err(Failure::usage("yes", "add --yes to make the topics writable; milena link promote loses nothing, but needs the source"));
@@ -104,17 +104,17 @@ pub(super) fn fail_over(
 }
 
 fn problems(link: &DescribedLink) -> impl Iterator<Item = String> {
-    link.findings.iter().filter(|it| it.is_problem).map(shown::finding_text)
+    link.findings.iter().filter(|it| it.is_problem).map(mirrors::finding_text)
 }
 
 /// What a failover can cost.
 fn losses(link: &DescribedLink) -> Shortfall {
-    let ago = shown::lag_ms(&link.mirrors)
+    let ago = mirrors::lag_ms(&link.mirrors)
         .filter(|ms| *ms > 0)
         .map(|ms| format!(", and all that it has taken in the last {}", words::duration_ms(ms)));
     let copied = link.mirrors.iter().filter(|it| it.state != LinkState::Stopped.code());
     let has_stopped = !link.mirrors.is_empty() && copied.clone().next().is_none();
-    let mut losses = vec![match shown::lag(&link.mirrors) {
+    let mut losses = vec![match mirrors::lag(&link.mirrors) {
         _ if has_stopped => {
             "the topics were made writable earlier, and lack all that the link had not copied by then"
                 .to_owned()
@@ -139,7 +139,7 @@ fn losses(link: &DescribedLink) -> Shortfall {
     if !lowered.is_empty() {
         losses.push(format!(
             "groups had read beyond the mirrors, and are lowered: {}",
-            checks::named(&lowered).collect::<Vec<_>>().join(", ")
+            first_few::named(&lowered).collect::<Vec<_>>().join(", ")
         ));
     }
     if link.settings.iter().any(|it| it.name == "schema.registry.url" && !it.value.is_empty()) {
@@ -152,7 +152,7 @@ fn losses(link: &DescribedLink) -> Shortfall {
 
 /// What the first waiting mirror waits for, to be appended to a sentence.
 fn waits(link: &DescribedLink) -> String {
-    let first = link.mirrors.iter().find_map(|it| Some(format!(" ({}: {})", it.topic, shown::wait(it)?)));
+    let first = link.mirrors.iter().find_map(|it| Some(format!(" ({}: {})", it.topic, mirrors::wait(it)?)));
     first.unwrap_or_default()
 }
 
@@ -165,7 +165,8 @@ async fn until_writable(
         let mut link = ask(admin, LinkAction::Describe, named(&arguments.name)).await?;
         link.mirrors.retain(|it| arguments.topics.is_empty() || arguments.topics.contains(&it.topic));
         // A leader reports only after it has applied the stop.
-        if link.mirrors.iter().all(|it| it.state == LinkState::Stopped.code() && shown::wait(it).is_none()) {
+        if link.mirrors.iter().all(|it| it.state == LinkState::Stopped.code() && mirrors::wait(it).is_none())
+        {
             return Ok(link);
         }
         if Instant::now() > deadline {

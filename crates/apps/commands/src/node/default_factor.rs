@@ -6,8 +6,7 @@ use balance::chosen::has_chosen_factor;
 use client::ClientError;
 use client::admin::{Admin, ConfigResource, ConfigSource, ResourceType, TopicListing};
 use config::SET_BY_CONTROLLER;
-
-use crate::moves::look::Look;
+use operations::moves::look::Look;
 
 /// Their names. There are none in a cluster of Apache Kafka, or if the controller's file has `default.replication.factor`.
 pub(super) async fn topics(admin: &Admin, look: &Look) -> Result<BTreeSet<String>, ClientError> {

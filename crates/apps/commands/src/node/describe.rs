@@ -2,13 +2,12 @@
 
 use clap::Args;
 use client::admin::{LogDirDescription, ReplicaFilter};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::NodeId;
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, missing};
 
 const FACTS: &[Column] = &[column("node", "name")];
 

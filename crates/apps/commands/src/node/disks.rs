@@ -5,16 +5,18 @@ use std::path::Path;
 use ::balance::Disks;
 use clap::Args;
 use client::admin::{Admin, ConfigResource, ReplicaFilter, ResourceType};
+use operations::caller::Caller;
+use operations::completion;
+use operations::first_few::some_of;
+use operations::moves::look::Look;
+use operations::moves::work::{Shift, Work};
+use operations::moves::{MoveArguments, cordon, refusal, stop};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide, words};
 use types::NodeId;
 use types::load::DirectoryLoad;
 
-use crate::caller::Caller;
-use crate::moves::look::Look;
-use crate::moves::work::{Shift, Work};
-use crate::moves::{MoveArguments, cordon, refusal, some_of, stop};
-use crate::{balance, completion};
+use crate::balance;
 
 const COLUMNS: &[Column] = &[
     column("NODE", "node"),
@@ -78,7 +80,7 @@ async fn list(
     moving: &MoveArguments,
 ) -> Result<(), Failure> {
     if let Some(node) = node {
-        crate::missing::expect_broker(admin, node).await?;
+        operations::missing::expect_broker(admin, node).await?;
     }
     let loads = admin.describe_loads_by_broker().await?;
     let (mut items, mut failures) = (Vec::new(), Vec::new());

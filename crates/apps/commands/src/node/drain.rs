@@ -5,18 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use balance::{Obstacle, Plan};
 use clap::Args;
 use client::admin::Admin;
+use operations::caller::{Caller, Progress};
+use operations::completion;
+use operations::first_few::some_of;
+use operations::moves::look::Look;
+use operations::moves::throttle::Rate;
+use operations::moves::work::Work;
+use operations::moves::{MoveArguments, carry_out, cordon, refusal, stop};
+use operations::tiering::HAS_STORE;
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::{NodeId, TopicPartition};
 
 use super::default_factor;
-use crate::caller::{Caller, Progress};
-use crate::completion;
-use crate::moves::look::Look;
-use crate::moves::throttle::Rate;
-use crate::moves::work::Work;
-use crate::moves::{MoveArguments, carry_out, cordon, refusal, some_of, stop};
-use crate::tiering::HAS_STORE;
 
 #[derive(Args, Clone, Debug)]
 pub struct DrainArguments {

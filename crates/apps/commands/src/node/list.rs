@@ -2,12 +2,11 @@
 
 use clap::Args;
 use client::admin::FencedBrokers;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::{reached, replicas};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{reached, replicas};
 
 const COLUMNS: &[Column] = &[
     column("NODE", "name"),

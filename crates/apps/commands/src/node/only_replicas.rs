@@ -1,11 +1,10 @@
 //! What `milena node unregister` says before it removes a broker that alone holds the records of some partitions.
 
 use client::admin::Admin;
+use operations::first_few::some_of;
+use operations::holders;
 use terminal::output::words;
 use types::{NodeId, TopicPartition};
-
-use crate::holders;
-use crate::moves::some_of;
 
 /// A sentence about the partitions that no other node is known to hold completely; `None` if there are none.
 pub(super) async fn of(admin: &Admin, node: NodeId) -> Option<String> {

@@ -3,14 +3,14 @@
 use clap::Args;
 use client::ClientError;
 use client::admin::{Admin, ClusterDescription, FencedBrokers, QuorumDescription};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::{completion, missing, rights};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, NodeId};
 
 use super::only_replicas;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct UnregisterArguments {

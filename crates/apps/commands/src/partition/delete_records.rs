@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
+use operations::arguments::{ChangeArguments, topic_partition};
+use operations::caller::Caller;
+use operations::{completion, loss, missing};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{Offset, TopicPartition};
 
 use super::known;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, loss, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteRecordsArguments {

@@ -3,14 +3,14 @@
 use clap::Args;
 use client::ClientError;
 use client::admin::{Admin, ElectionType, Outcomes, PartitionDescription};
+use operations::arguments::{ChangeArguments, topic_partition};
+use operations::caller::Caller;
+use operations::{completion, missing, rights};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, TopicPartition};
 
 use super::{forecast, known};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, rights, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct ElectArguments {

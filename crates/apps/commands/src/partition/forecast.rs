@@ -2,11 +2,10 @@
 
 use client::ClientError;
 use client::admin::{Admin, ElectionType, Outcomes};
+use operations::caller::Caller;
+use operations::first_few::some_of;
+use operations::holders::{self, Held};
 use types::{ErrorCode, NodeId, TopicPartition};
-
-use crate::caller::Caller;
-use crate::holders::{self, Held};
-use crate::moves::some_of;
 
 /// Returns the expected outcome for each partition, and warns of the elections that give up records.
 pub(super) async fn elections(
@@ -59,8 +58,9 @@ fn new_leader(held: &Held, election: ElectionType) -> Result<NodeId, ErrorCode> 
 
 #[cfg(test)]
 mod tests {
+    use operations::replicas::fixture;
+
     use super::*;
-    use crate::replicas::fixture;
 
     #[test]
     fn a_forecast_has_the_refusals_of_the_controller() {

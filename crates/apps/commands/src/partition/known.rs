@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 
 use client::admin::Admin;
+use operations::missing;
 use terminal::failure::Failure;
 use types::TopicPartition;
-
-use crate::missing;
 
 /// The existing partitions, and the errors for the others.
 pub(super) async fn split<'a>(

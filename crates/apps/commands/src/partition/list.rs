@@ -2,13 +2,12 @@
 
 use clap::Args;
 use client::admin::PartitionDescription;
+use operations::arguments::{AskArguments, patterns};
+use operations::caller::Caller;
+use operations::replicas::{self, TopicReplicas, Trouble};
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::replicas::{self, TopicReplicas, Trouble};
-use crate::{completion, missing, patterns};
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),

@@ -10,9 +10,8 @@ mod producers;
 mod reassign;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

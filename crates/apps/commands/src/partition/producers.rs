@@ -2,14 +2,14 @@
 
 use clap::Args;
 use client::admin::ProducerDescription;
+use operations::arguments::{AskArguments, topic_partition};
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::TopicPartition;
 
 use super::known;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, topic_partition};
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),

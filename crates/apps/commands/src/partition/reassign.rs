@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 use client::ClientError;
 use client::admin::{Admin, FencedBrokers, Outcomes};
+use operations::arguments::{ChangeArguments, topic_partition};
+use operations::caller::Caller;
+use operations::moves::unclean;
+use operations::{completion, missing, rights, tiering};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::known;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::moves::unclean;
-use crate::{completion, missing, rights, tiering, topic_partition};
 
 /// The new replicas of each partition; `None` cancels the current move.
 type Moves = BTreeMap<TopicPartition, Option<Vec<NodeId>>>;

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use clap::Args;
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
+use operations::arguments::AskArguments;
+use operations::{completion, connect};
 use record_formats::duration;
 use record_loops::perf;
 use terminal::failure::{Failure, FailureClass};
@@ -15,8 +17,6 @@ use types::{Offset, TopicPartition};
 
 use super::figures::{Figures, Stopwatch};
 use super::partitions;
-use crate::arguments::AskArguments;
-use crate::{completion, connect};
 
 #[derive(Args, Clone, Debug)]
 pub struct ConsumeArguments {

@@ -2,11 +2,10 @@
 
 use client::admin::Admin;
 use client::producer::Acks;
+use operations::arguments::ChangeArguments;
+use operations::refusals;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-
-use crate::arguments::ChangeArguments;
-use crate::refusals;
 
 /// Checks that the topic takes records from this user, and prints how many records would be sent.
 pub(super) async fn preview(

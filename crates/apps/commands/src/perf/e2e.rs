@@ -8,6 +8,9 @@ use client::ClientError;
 use client::admin::Admin;
 use client::consumer::{Consumer, ConsumerConfig};
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
+use operations::arguments::ChangeArguments;
+use operations::arguments::delivery::DeliveryArguments;
+use operations::{completion, connect, rights};
 use record_formats::{duration, for_each_record, sending};
 use record_loops::perf::{Latencies, Payloads};
 use terminal::failure::{Failure, FailureClass};
@@ -17,9 +20,6 @@ use tokio::time::{Instant, timeout};
 use super::dry_run;
 use super::figures::Stopwatch;
 use super::partitions;
-use crate::arguments::ChangeArguments;
-use crate::delivery_arguments::DeliveryArguments;
-use crate::{completion, connect, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct E2eArguments {

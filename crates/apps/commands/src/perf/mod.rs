@@ -8,10 +8,9 @@ mod produce;
 
 use clap::Subcommand;
 use client::NetworkClient;
+use operations::missing;
 use terminal::failure::Failure;
 use types::TopicPartition;
-
-use crate::missing;
 
 /// The measurements.
 #[derive(Clone, Debug, Subcommand)]

@@ -5,6 +5,9 @@ use std::time::Duration;
 use clap::Args;
 use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
+use operations::arguments::ChangeArguments;
+use operations::arguments::delivery::DeliveryArguments;
+use operations::{completion, connect, missing};
 use record_formats::duration;
 use record_loops::perf::{Latencies, Load, Payloads};
 use terminal::failure::Failure;
@@ -12,9 +15,6 @@ use terminal::logging;
 
 use super::dry_run;
 use super::figures::Stopwatch;
-use crate::arguments::ChangeArguments;
-use crate::delivery_arguments::DeliveryArguments;
-use crate::{completion, connect, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct ProduceArguments {

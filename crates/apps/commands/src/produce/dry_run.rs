@@ -4,6 +4,7 @@ use client::ClientError;
 use client::admin::Admin;
 use client::producer::Compression;
 use io::Clock;
+use operations::{missing, refusals};
 use record_formats::input::{self, Form, Input};
 use terminal::failure::Failure;
 use terminal::log_output;
@@ -13,7 +14,6 @@ use types::PartitionIndex;
 use super::expiry::Expiry;
 use super::records::Records;
 use super::{ProduceArguments, schemas, send, tombstones};
-use crate::{missing, refusals};
 
 /// Checks the topic, the partition and every record, and reports the number of records.
 pub(super) async fn count(

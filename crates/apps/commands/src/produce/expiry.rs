@@ -2,13 +2,13 @@
 
 use client::admin::{Admin, ConfigResource, FencedBrokers, ResourceType};
 use io::Clock;
+use operations::refusals;
 use record_formats::input::Chunk;
 use record_formats::sending::{Expired, RecordDefaults, TopicRules};
 use terminal::failure::Failure;
 use terminal::output::words;
 
 use super::records::Records;
-use crate::refusals;
 
 /// Kafka's default of `retention.ms`, which is assumed if the settings of the topic cannot be read.
 const DEFAULT_RETENTION_MS: i64 = 7 * 86_400_000;

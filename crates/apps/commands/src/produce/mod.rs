@@ -12,6 +12,9 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use encoding_rs::Encoding;
+use operations::arguments::delivery::DeliveryArguments;
+use operations::arguments::{ClusterArguments, key_value, separator};
+use operations::completion;
 use record_formats::datetime::{self, DateOrder};
 use record_formats::input::{Columns, Encoded, Form, Input, LineFormat, ObjectFormat, RowFormat, Spelling};
 use record_formats::sending::RecordDefaults;
@@ -19,10 +22,6 @@ use terminal::failure::Failure;
 use terminal::logging;
 use terminal::logging::LogArguments;
 use types::PartitionIndex;
-
-use super::arguments::ClusterArguments;
-use super::delivery_arguments::DeliveryArguments;
-use super::{completion, key_value, separator};
 
 /// The options that exclude `--csv`. Each option that needs `--csv` must exclude them, too: clap drops a requirement that conflicts with
 /// a given option.

@@ -1,12 +1,12 @@
 //! The records of the input, with a progress bar.
 
 use indicatif::ProgressBar;
+use operations::caller::Caller;
 use record_formats::input::{self, Chunk, Encoders, Form, Input, InputError};
 use terminal::failure::Failure;
 use tokio::sync::mpsc;
 
 use super::ProduceArguments;
-use crate::caller::Caller;
 
 /// One pass over the input.
 pub(super) struct Records<'a> {

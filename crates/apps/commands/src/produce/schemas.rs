@@ -3,6 +3,7 @@
 use std::io::Write;
 
 use clap::Args;
+use operations::registry::{RegistryArguments, subject_and_version};
 use record_formats::input::{Encoders, Inference, TypedColumns};
 use record_formats::registry::failure;
 use registry_client::{InputRules, JsonStyle, Part, SchemaChoice, SchemaSource, SchemaText, SchemaType};
@@ -11,7 +12,6 @@ use terminal::log_output;
 
 use super::ProduceArguments;
 use super::records::Records;
-use crate::registry::{RegistryArguments, subject_and_version};
 
 /// The schemas of keys and values.
 #[derive(Args, Clone, Debug)]

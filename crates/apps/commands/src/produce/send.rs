@@ -6,6 +6,7 @@ use client::NetworkClient;
 use client::admin::Admin;
 use client::producer::{Delivery, Producer, ProducerConfig};
 use client::settings::ClientKind;
+use operations::{connect, missing};
 use record_formats::input::{self, Form, Input};
 use record_formats::sending::Sent;
 use terminal::failure::{Failure, FailureClass};
@@ -18,7 +19,6 @@ use super::ProduceArguments;
 use super::expiry::Expiry;
 use super::records::Records;
 use super::{schemas, tombstones, unacknowledged};
-use crate::{connect, missing};
 
 /// Large batches, because throughput matters more than latency here. An uncompressed batch still fits into the default
 /// `max.message.bytes` of a topic.

@@ -1,9 +1,9 @@
 //! Whether a record with a null value deletes its key.
 
 use client::admin::Admin;
+use operations::caller::Caller;
 
 use super::ProduceArguments;
-use crate::caller::Caller;
 
 /// The warning for a tombstone in `topic`; `None` if the topic is compacted, or if its settings cannot be read.
 pub async fn without_effect(admin: &Admin, topic: &str) -> Option<String> {

@@ -6,13 +6,13 @@ use std::time::Duration;
 use client::NetworkClient;
 use client::admin::Admin;
 use client::producer::Acks;
+use operations::connect::with_short_timeouts;
+use operations::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::words;
 use tokio::time::timeout;
 
 use super::ProduceArguments;
-use crate::connect::with_short_timeouts;
-use crate::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
 
 /// How long the cluster may take to tell its state, and never longer than it had for the first record.
 const DIAGNOSIS_TIMEOUT_MAX: Duration = Duration::from_secs(5);
@@ -70,8 +70,9 @@ fn too_few_in_sync(replicas: &TopicReplicas, partition: Option<i32>) -> Option<S
 
 #[cfg(test)]
 mod tests {
+    use operations::replicas::fixture;
+
     use super::*;
-    use crate::replicas::fixture;
 
     #[test]
     fn the_setting_is_named_with_its_value_if_it_refuses_the_records() {

@@ -2,12 +2,12 @@
 
 use clap::Args;
 use client::admin::QuotaFilter;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
 
 use super::entity::{EntityArguments, entity_name, existing_or_meant, matches};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
 
 const COLUMNS: &[Column] = &[column("FOR", "name"), column("QUOTA", "key"), column("VALUE", "value")];
 

@@ -5,14 +5,13 @@ use std::iter::once;
 
 use clap::Args;
 use client::admin::{Admin, QuotaEntity, QuotaFilter, QuotaMatch};
+use operations::acls::principal;
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::missing;
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-
-use crate::acl::principal;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::missing;
 
 /// The entity of a quota. The defaults have their own options and no special name, because any name may be the name of a user.
 #[derive(Args, Clone, Debug, Default)]

@@ -6,9 +6,8 @@ mod set;
 mod unset;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The quotas of Kafka.
 const QUOTAS: &[&str] = &[

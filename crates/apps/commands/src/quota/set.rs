@@ -1,15 +1,14 @@
 //! `milena quota set`.
 
 use clap::Args;
+use operations::arguments::{ChangeArguments, key_value, value};
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::output::suggest::nearest;
 
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::config::value;
-use crate::{completion, key_value};
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {

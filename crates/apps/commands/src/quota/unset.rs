@@ -1,13 +1,13 @@
 //! `milena quota unset`.
 
 use clap::Args;
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::completion;
 
 #[derive(Args, Clone, Debug)]
 pub struct UnsetArguments {

@@ -2,13 +2,13 @@
 //! a leak an intruder may have saved some of them.
 
 use client::admin::Admin;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::workers::json::line;
+use operations::workers::text;
 use terminal::failure::Failure;
 
-use crate::arguments::AskArguments;
-use crate::bus::json::line;
-use crate::caller::Caller;
 use crate::connector::session;
-use crate::workers::text;
 
 /// Whether the cluster has ever had a bus. A request for the buses would make a worker create their topics.
 pub(crate) async fn has_buses(admin: &Admin) -> bool {

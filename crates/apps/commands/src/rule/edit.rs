@@ -1,11 +1,11 @@
 //! What options do to a rule. Members that no option names stay as they are, also those that this program does not know.
 
+use operations::workers::json::member;
+use operations::workers::{items, object, text};
 use schemas::json::Json;
 
 use super::saved::{address, is_webhook, shown_address};
 use super::secrets;
-use crate::bus::json::member;
-use crate::workers::{items, object, text};
 
 /// Members to set, in order. Null removes one.
 pub(super) type Members = Vec<(&'static str, Json)>;

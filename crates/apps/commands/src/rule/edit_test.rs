@@ -1,11 +1,11 @@
 //! Which target keeps its id, and with that its queue and its secret.
 
+use operations::workers::{items, text};
 use schemas::json::{Comments, Json};
 
 use super::edit::Edit;
 use super::saved::address;
 use super::secrets::shown_report;
-use crate::workers::{items, text};
 
 const RULE: &str = r#"{"later":1,"targets":[{"id":"1","webhook":{"url":"http://a","headers":{"x":"1"}}},{"id":"2","topic":"t"}]}"#;
 

@@ -3,17 +3,17 @@
 use std::num::NonZeroUsize;
 
 use clap::Args;
+use operations::workers::json::{count, counted, each, item, member, text_or_null};
+use operations::workers::{items, object};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use web::client::Method;
 
 use crate::bus::client::{Bus, parse_name};
-use crate::bus::json::{count, counted, each, item, member, text_or_null};
 use crate::bus::progress::{self, PaceArguments};
 use crate::bus::{Changing, Reading};
 use crate::connector::session::Session;
-use crate::workers::{items, object};
 
 /// With events of 16 KiB that are full of escapes, an answer stays below the limit of the client.
 const PAGE_LETTERS_MAX: usize = 200;

@@ -1,6 +1,8 @@
 //! `milena rule list` and `describe`. The JSON of `describe` is also a file for `create` and `set`.
 
 use clap::Args;
+use operations::workers::json::{self, count, each, member};
+use operations::workers::{items, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
@@ -10,9 +12,7 @@ use super::saved::{address, target_in, waiting};
 use super::secrets::shown_report;
 use crate::bus::Reading;
 use crate::bus::client::{Bus, parse_name};
-use crate::bus::json::{self, count, each, member};
 use crate::connector::session::Session;
-use crate::workers::{items, text};
 
 const COLUMNS: &[Column] = &[
     column("RULE", "name"),

@@ -8,7 +8,6 @@
 //! | `edit` | what these options do to a rule: pure |
 
 pub(crate) mod authored;
-mod definition;
 mod edit;
 #[cfg(test)]
 mod edit_test;
@@ -24,13 +23,12 @@ mod test;
 mod webhook;
 
 use clap::{Args, Subcommand};
+use operations::caller::Caller;
 use terminal::failure::Failure;
 
-pub(crate) use self::definition::{SelectionArguments, pattern_text};
 use self::letters::Fate;
 use self::saved::NameArguments;
 use crate::bus::Reading;
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

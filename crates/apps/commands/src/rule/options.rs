@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
+use operations::caller::Caller;
+use operations::workers::json::{milliseconds, pairs_or_null, text_or_null};
 use record_formats::duration;
 use schemas::json::{Comments, Json};
 use terminal::failure::Failure;
 
-use super::definition::{SelectionArguments, TransformArguments};
 use super::edit::{Edit, Members, TRANSFORMS};
 use super::webhook::WebhookArguments;
 use crate::bus::client::parse_name;
-use crate::bus::json::{milliseconds, pairs_or_null, text_or_null};
-use crate::caller::Caller;
+use crate::bus::definition::{SelectionArguments, TransformArguments};
 use crate::connector::session::text_of;
 
 const OPTIONAL: [&str; 16] = [

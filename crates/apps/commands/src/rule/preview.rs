@@ -1,6 +1,8 @@
 //! `milena rule preview`.
 
 use clap::Args;
+use operations::workers::json::{count, each, is, item, line, member};
+use operations::workers::{items, shortened, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
@@ -10,9 +12,7 @@ use super::edit::Edit;
 use super::options::EditArguments;
 use crate::bus::Reading;
 use crate::bus::client::parse_name;
-use crate::bus::json::{count, each, is, item, line, member};
 use crate::connector::session::Session;
-use crate::workers::{items, shortened, text};
 
 const PAGE: View = View::Pages {
     facts: &[column("bus", "bus"), column("events", "count"), column("matches", "matches")],

@@ -1,6 +1,9 @@
 //! `milena rule create` and `set`. In a dry run, the worker checks the rule as that of a preview.
 
 use clap::Args;
+use operations::caller::Caller;
+use operations::workers::json::member;
+use operations::workers::{items, segment, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use tokio::time::Instant;
@@ -11,10 +14,7 @@ use super::options::{DefinitionArguments, EditArguments};
 use super::saved::{NameArguments, outcome, warn_of_losses};
 use crate::bus::Changing;
 use crate::bus::client::{Bus, DEFAULT, EXISTS, RACED, parse_name, refused};
-use crate::bus::json::member;
-use crate::caller::Caller;
 use crate::connector::session::Session;
-use crate::workers::{items, segment, text};
 
 #[derive(Args, Clone, Debug)]
 pub struct CreateArguments {

@@ -2,15 +2,15 @@
 
 use clap::Args;
 use connection::secrets::Secrets;
+use operations::caller::Caller;
+use operations::workers::json::{count, line, member};
+use operations::workers::{items, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Report, words};
 
 use crate::bus::client::{Bus, missing, parse_name};
-use crate::bus::json::{count, line, member};
-use crate::caller::Caller;
 use crate::connector::session::Session;
-use crate::workers::{items, text};
 
 #[derive(Args, Clone, Debug)]
 pub(crate) struct NameArguments {

@@ -1,11 +1,11 @@
 //! The secrets in the URLs and headers of a rule. A worker returns them to the rule's owner; commands do not print them.
 
 use connection::secrets::{HIDDEN, Secrets, has_placeholder};
+use operations::workers::json::member;
+use operations::workers::text;
 use schemas::json::Json;
 
 use super::saved::target_in;
-use crate::bus::json::member;
-use crate::workers::text;
 
 /// The members of a target that can have secrets.
 const PARTS: [&str; 2] = ["webhook", "notes"];

@@ -1,6 +1,8 @@
 //! `milena rule enable`, `disable`, `delete` and `rotate-secret`.
 
 use clap::Args;
+use operations::workers::json::{is, member};
+use operations::workers::{items, segment, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Report, View};
@@ -9,9 +11,7 @@ use web::client::Method;
 use super::saved::{NameArguments, is_webhook, outcome, warn_of_losses};
 use crate::bus::Changing;
 use crate::bus::client::{Bus, missing, parse_name};
-use crate::bus::json::{is, member};
 use crate::connector::session::Session;
-use crate::workers::{items, segment, text};
 
 #[derive(Args, Clone, Debug)]
 pub struct StateArguments {

@@ -5,18 +5,18 @@ use std::path::{Path, PathBuf};
 
 use clap::{ArgGroup, Args, ValueHint};
 use event_rules::{Condition, Mismatch, Pattern, Trigger, Verdict};
+use operations::caller::Caller;
+use operations::workers::json::{is, line, member};
+use operations::workers::{items, text};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use web::client::Method;
 
-use super::definition::{SelectionArguments, TransformArguments};
 use super::preview::{errors, reasons};
 use crate::bus::Reading;
 use crate::bus::client::parse_name;
-use crate::bus::json::{is, line, member};
-use crate::caller::Caller;
+use crate::bus::definition::{SelectionArguments, TransformArguments};
 use crate::connector::session::{Session, text_of};
-use crate::workers::{items, text};
 
 const PARTS: [&str; 5] = ["pattern", "condition", "input", "input_path", "template"];
 

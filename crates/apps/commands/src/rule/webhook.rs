@@ -4,17 +4,16 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
+use operations::arguments::{key_value, password};
+use operations::caller::Caller;
+use operations::workers::json::{milliseconds, pairs_or_null, parse_rate, text_or_null};
+use operations::workers::object;
 use record_formats::duration;
 use schemas::json::Json;
 use terminal::failure::Failure;
 
 use super::edit::Members;
-use crate::bus::json::{milliseconds, pairs_or_null, parse_rate, text_or_null};
-use crate::caller::Caller;
 use crate::connector::session::text_of;
-use crate::key_value;
-use crate::user::password;
-use crate::workers::object;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Webhooks")]

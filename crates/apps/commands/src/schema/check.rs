@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use operations::arguments::AskArguments;
+use operations::registry::RegistryArguments;
 use registry_client::{Deleted, Version};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
@@ -11,8 +13,6 @@ use super::imports::{self, FileArguments};
 use super::plan::{self, Step};
 use super::session::{Session, parse_trimmed_subject};
 use super::verdict;
-use crate::arguments::AskArguments;
-use crate::registry::RegistryArguments;
 
 #[derive(Args, Clone, Debug)]
 pub struct CheckArguments {

@@ -1,15 +1,15 @@
 //! `milena schema delete`.
 
 use clap::Args;
+use operations::arguments::ChangeArguments;
+use operations::registry::RegistryArguments;
+use operations::rights;
 use record_formats::registry::failure;
 use registry_client::{Deleted, Deletion, Version};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 
 use super::session::{Session, if_found, listed, parse_subject, refusal};
-use crate::arguments::ChangeArguments;
-use crate::registry::RegistryArguments;
-use crate::rights;
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {

@@ -3,6 +3,8 @@
 use std::path::Path;
 
 use clap::{Args, ValueHint};
+use operations::arguments::AskArguments;
+use operations::registry::RegistryArguments;
 use registry_client::{Deleted, Version};
 use schemas::json_schema::Policy;
 use schemas::{Direction, Schema, Strictness};
@@ -13,8 +15,6 @@ use super::imports::{self, FileArguments};
 use super::session::{Session, if_allowed, parse_subject};
 use super::verdict::{self, Parsed};
 use super::{changes, layout};
-use crate::arguments::AskArguments;
-use crate::registry::RegistryArguments;
 
 #[derive(Args, Clone, Debug)]
 pub struct DiffArguments {

@@ -1,6 +1,8 @@
 //! `milena schema get`. The output for people is only the schema, so that it can be saved, edited and registered.
 
 use clap::Args;
+use operations::arguments::AskArguments;
+use operations::registry::RegistryArguments;
 use record_formats::registry::failure;
 use registry_client::{Deleted, SchemaId, Version};
 use terminal::failure::Failure;
@@ -8,8 +10,6 @@ use terminal::output::{Report, Value, View};
 
 use super::layout;
 use super::session::{Session, parse_subject};
-use crate::arguments::AskArguments;
-use crate::registry::RegistryArguments;
 
 #[derive(Args, Clone, Debug)]
 pub struct GetArguments {

@@ -6,6 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use operations::arguments::key_value;
+use operations::caller::Caller;
+use operations::registry::subject_and_version;
 use record_formats::registry::failure;
 use registry_client::{Deleted, Reference, ReferencedTexts, SchemaText, SchemaType, Version, in_context_of};
 use terminal::failure::Failure;
@@ -13,9 +16,6 @@ use terminal::failure::Failure;
 use super::file::{self, invalid};
 use super::folders::{Folders, Import, absolute};
 use super::session::{Session, if_found};
-use crate::caller::Caller;
-use crate::key_value;
-use crate::registry::subject_and_version;
 
 const DEPTH_MAX: usize = 100;
 

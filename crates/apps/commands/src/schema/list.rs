@@ -1,15 +1,14 @@
 //! `milena schema list`.
 
 use clap::Args;
+use operations::arguments::{AskArguments, patterns};
+use operations::registry::RegistryArguments;
 use record_formats::registry::failure;
 use registry_client::{Deleted, RegistryClient, Setting, Version};
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
 
 use super::session::{Session, if_allowed, if_found};
-use crate::arguments::AskArguments;
-use crate::patterns;
-use crate::registry::RegistryArguments;
 
 const COLUMNS: &[Column] = &[
     column("SUBJECT", "name"),

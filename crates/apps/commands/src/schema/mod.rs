@@ -24,12 +24,12 @@ mod set;
 mod verdict;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 
 pub use self::layout::lines;
 pub use self::list::describe;
 use self::session::run;
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use operations::arguments::ChangeArguments;
+use operations::registry::RegistryArguments;
+use operations::rights;
 use record_formats::registry::failure;
 use registry_client::Deleted;
 use terminal::failure::Failure;
@@ -11,9 +14,6 @@ use terminal::output::{Report, Value, View};
 use super::imports::{self, FileArguments};
 use super::plan::{self, Step};
 use super::session::{Session, parse_trimmed_subject};
-use crate::arguments::ChangeArguments;
-use crate::registry::RegistryArguments;
-use crate::rights;
 
 #[derive(Args, Clone, Debug)]
 pub struct RegisterArguments {

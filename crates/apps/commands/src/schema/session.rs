@@ -3,18 +3,17 @@
 use std::pin::Pin;
 
 use client::admin::Admin;
+use operations::arguments::AskArguments;
+use operations::caller::{Caller, RegistryLogin};
+use operations::connect;
+use operations::registry::RegistryArguments;
+use operations::rights::{self, Right};
 use record_formats::registry::failure;
 use registry_client::{Deleted, Registered, RegistryClient, RegistryError, Setting, Version};
 use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use terminal::output::Report;
 use terminal::output::suggest::{nearest, or_nearest};
-
-use crate::arguments::AskArguments;
-use crate::caller::{Caller, RegistryLogin};
-use crate::connect;
-use crate::registry::RegistryArguments;
-use crate::rights::{self, Right};
 
 pub(super) struct Session<'a> {
     pub(super) client: RegistryClient,

@@ -1,15 +1,15 @@
 //! `milena schema set`.
 
 use clap::{ArgGroup, Args};
+use operations::arguments::ChangeArguments;
+use operations::registry::RegistryArguments;
+use operations::rights;
 use record_formats::registry::failure;
 use registry_client::{Deleted, Setting, Version};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 
 use super::session::{Session, if_found, parse_trimmed_subject, refusal};
-use crate::arguments::ChangeArguments;
-use crate::registry::RegistryArguments;
-use crate::rights;
 
 const LEVELS: [&str; 8] = [
     "backward",

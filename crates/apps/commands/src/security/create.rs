@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueHint};
 use config::Properties;
 use io::Clock;
+use operations::arguments::OutputArguments;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use terminal::properties_file;
@@ -15,7 +16,6 @@ use super::authority::{Authority, Identity};
 use super::cluster::Cluster;
 use super::services;
 use super::settings::{self, Passwords};
-use crate::arguments::OutputArguments;
 
 const AUTHORITY_KEY: &str = "authority.key";
 const AUTHORITY_CERTIFICATE: &str = "authority.pem";

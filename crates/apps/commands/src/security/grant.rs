@@ -10,14 +10,14 @@ use client::admin::acls::ResourceType::{self, Cluster, Group, Topic, Transaction
 use client::admin::acls::{Acl, CLUSTER_NAME, PermissionType, WILDCARD};
 use client::admin::{Admin, ScramAlteration, ScramMechanism, ScramPassword};
 use connection::logins::verify_scram;
+use operations::arguments::ChangeArguments;
+use operations::{connect, missing};
 use security::sasl;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
 use super::create::read;
 use super::services::{AMQP, CONNECT, PASSWORDS, REGISTRY};
-use crate::arguments::ChangeArguments;
-use crate::{connect, missing};
 
 type Resources = (ResourceType, PatternType, &'static str);
 

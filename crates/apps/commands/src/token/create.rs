@@ -8,18 +8,18 @@ use client::ClientConfig;
 use client::admin::{Admin, DelegationToken, FencedBrokers, NewDelegationToken};
 use client::settings::ClientKind;
 use config::Properties;
+use operations::acls::principal;
+use operations::arguments::{ChangeArguments, ClusterArguments};
+use operations::caller::Caller;
+use operations::connect::{client_with, with_short_timeouts};
+use operations::{client_config, completion};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use tokio::time::Instant;
 use types::ErrorCode;
 
 use super::list::item;
-use crate::acl::principal;
-use crate::arguments::{ChangeArguments, ClusterArguments};
-use crate::caller::Caller;
-use crate::connect::{client_with, with_short_timeouts};
 use crate::security::settings;
-use crate::{client_config, completion};
 
 /// How long the command waits for brokers whose metadata is behind.
 const SPREAD_TIME_MAX: Duration = Duration::from_secs(5);

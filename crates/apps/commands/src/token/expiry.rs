@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use clap::Args;
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ErrorCode;
-
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
 
 #[derive(Args, Clone, Debug)]
 pub struct RenewArguments {

@@ -2,13 +2,12 @@
 
 use clap::Args;
 use client::admin::DelegationToken;
+use operations::acls::principal;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::completion;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use crate::acl::principal;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::completion;
 
 const COLUMNS: &[Column] = &[
     column("ID", "id"),

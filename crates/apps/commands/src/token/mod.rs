@@ -7,10 +7,9 @@ mod list;
 use std::time::Duration;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use record_formats::duration;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -21,6 +21,12 @@ use ::terminal::failure::Failure;
 use ::terminal::output::{Report, Value, View, words};
 use clap::Args;
 use client::admin::Admin;
+use operations::arguments::AskArguments;
+use operations::by_broker;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::reached::Reached;
+use operations::snapshot::{Scope, Snapshot};
 use record_formats::duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
@@ -29,12 +35,6 @@ use types::NodeId;
 use self::controls::{Controls, Reaction, Tab};
 use self::table::Table;
 use self::terminal::Terminal;
-use super::arguments::AskArguments;
-use super::connect::with_short_timeouts;
-use crate::by_broker;
-use crate::caller::Caller;
-use crate::reached::Reached;
-use crate::snapshot::{Scope, Snapshot};
 
 /// Options of `milena top`.
 #[derive(Args, Clone, Debug)]

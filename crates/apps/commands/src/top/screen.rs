@@ -2,11 +2,11 @@
 
 use std::cmp::Ordering;
 
+use operations::snapshot::Snapshot;
 use terminal::output::words;
 
 use super::controls::{Controls, Tab};
 use super::table::{Cell, Table};
-use crate::snapshot::Snapshot;
 
 /// The size of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

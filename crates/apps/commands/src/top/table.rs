@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use operations::snapshot::{NodeSnapshot, PartitionSnapshot, Snapshot};
 use terminal::output::{Value, words};
 use types::Offset;
 use types::measures::lag;
 
 use super::controls::Tab;
-use crate::snapshot::{NodeSnapshot, PartitionSnapshot, Snapshot};
 use crate::topic::is_of_services;
 
 /// A table. The first column contains the names, to which the filter applies.
@@ -266,7 +266,7 @@ fn partitions(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
 }
 
 fn groups(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
-    let row = |(name, group): (&String, &crate::snapshot::GroupSnapshot)| {
+    let row = |(name, group): (&String, &operations::snapshot::GroupSnapshot)| {
         let total = |snapshot: &Snapshot| {
             let group = snapshot.groups.get(name)?;
             Some(group.committed.values().sum::<i64>())
@@ -314,11 +314,11 @@ fn nodes(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
 pub(super) mod tests {
     use std::time::Duration;
 
+    use operations::snapshot::GroupSnapshot;
     use tokio::time::Instant;
     use types::TopicPartition;
 
     use super::*;
-    use crate::snapshot::GroupSnapshot;
 
     /// Two snapshots with two seconds between them: 10 records were written and 4 read, and a partition has lost its leader.
     pub(in super::super) fn looks() -> (Snapshot, Snapshot) {

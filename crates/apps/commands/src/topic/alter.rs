@@ -5,15 +5,14 @@ use std::collections::BTreeMap;
 use clap::Args;
 use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use config::KeyFamily;
+use operations::arguments::{ChangeArguments, value};
+use operations::caller::Caller;
+use operations::{completion, loss, missing};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
 use super::replication_factor;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
 use crate::config::resource::refuse_slips;
-use crate::config::value;
-use crate::{completion, loss, missing};
 
 #[derive(Args, Clone, Debug)]
 #[command(group(clap::ArgGroup::new("changes").required(true).multiple(true).args(["partitions", "replication_factor", "set", "unset"])))]

@@ -4,14 +4,12 @@ use clap::Args;
 use client::ClientError;
 use client::admin::{CreatedTopic, NewTopic};
 use config::KeyFamily;
+use operations::arguments::{ChangeArguments, value};
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ErrorCode;
-
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::config::value;
-use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct CreateArguments {

@@ -1,13 +1,12 @@
 //! `milena topic delete`.
 
 use clap::Args;
+use operations::arguments::{ChangeArguments, patterns};
+use operations::caller::Caller;
+use operations::{completion, loss, missing, refusals};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::{ErrorCode, REMOTE_LOG_METADATA_TOPIC};
-
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{backup, completion, loss, missing, patterns, refusals};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -60,7 +59,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         }
         let outcomes = match arguments.change.dry_run {
             false => {
-                backup::save_tails(admin, caller, &found).await;
+                loss::save_tails(admin, caller, &found).await;
                 admin.delete_topics(&topics).await?
             }
             true => expected.into_iter().map(|(name, topic)| (name, topic.map(drop))).collect(),

@@ -6,17 +6,15 @@ use clap::Args;
 use client::admin::{
     Admin, ConfigEntry, ConfigResource, ConfigSource, PartitionDescription, ResourceType, TopicDescription,
 };
+use operations::arguments::{AskArguments, patterns, value};
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::extent::{self, Extent};
+use operations::replicas::{self, TopicReplicas, Trouble};
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::{PartitionIndex, TopicPartition};
-
-use super::extent::{self, Extent};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::config::value;
-use crate::connect::with_short_timeouts;
-use crate::replicas::{self, TopicReplicas, Trouble};
-use crate::{completion, missing, patterns};
 
 const FACTS: &[Column] = &[
     column("topic", "name"),

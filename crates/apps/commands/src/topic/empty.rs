@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use clap::Args;
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
+use operations::arguments::{ChangeArguments, patterns};
+use operations::caller::Caller;
+use operations::extent::{self, Extent};
+use operations::{completion, loss, missing};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{Offset, TopicPartition};
-
-use super::extent::{self, Extent};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, loss, missing, patterns};
 
 #[derive(Args, Clone, Debug)]
 pub struct EmptyArguments {

@@ -1,13 +1,12 @@
 //! `milena topic list`.
 
 use clap::Args;
+use operations::arguments::{AskArguments, patterns};
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
 use super::is_of_services;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::patterns;
 
 const COLUMNS: &[Column] = &[
     column("NAME", "name"),

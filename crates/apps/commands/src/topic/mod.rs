@@ -5,7 +5,6 @@ mod create;
 mod delete;
 mod describe;
 mod empty;
-pub(crate) mod extent;
 mod list;
 mod of_services;
 mod replication_factor;
@@ -15,10 +14,10 @@ mod tier;
 mod tier_costs;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 
 pub use self::of_services::is_of_services;
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, Effect, FencedBrokers, NodeDescription, PartitionDescription};
+use operations::tiering::Tiering;
+use operations::{missing, rights};
 use terminal::failure::{Failure, FailureClass};
 use types::{ErrorCode, NodeId, TopicPartition};
-
-use crate::tiering::Tiering;
-use crate::{missing, rights};
 
 /// Gives each partition of the topics `factor` replicas. New ones are copied in the background.
 pub(super) async fn alter(
@@ -97,8 +96,9 @@ impl Placement {
 
 #[cfg(test)]
 mod tests {
+    use operations::replicas::fixture;
+
     use super::*;
-    use crate::replicas::fixture;
 
     fn brokers(racks: &[(i32, Option<&str>)]) -> Vec<NodeDescription> {
         let broker = |(id, rack): &(i32, Option<&str>)| NodeDescription {

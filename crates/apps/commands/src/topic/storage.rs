@@ -7,6 +7,11 @@ use clap::{Args, ValueEnum};
 use client::ClientError;
 use client::admin::{Admin, ConfigResource, ResourceType};
 use config::StorageMode;
+use operations::arguments::{ChangeArguments, ClusterArguments};
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::tiering::reports::{MODES, StorageReports, wait_item};
+use operations::{completion, first_few, missing};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use tokio::time::{Instant, sleep};
@@ -14,11 +19,6 @@ use types::ErrorCode;
 use waits::Explanation;
 
 use super::storage_plan::Storage;
-use crate::arguments::{ChangeArguments, ClusterArguments};
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::tiering::reports::{MODES, StorageReports, wait_item};
-use crate::{checks, completion, missing};
 
 const PAUSE: Duration = Duration::from_millis(200);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
@@ -224,7 +224,7 @@ fn progress(topic: &str, storage: &Storage, waits: &[Explanation]) -> String {
     for wait in waits {
         text += &format!(
             "\n{}",
-            Explanation { evidence: checks::named(&wait.evidence).collect(), ..wait.clone() }
+            Explanation { evidence: first_few::named(&wait.evidence).collect(), ..wait.clone() }
         );
     }
     text

@@ -79,8 +79,9 @@ impl Storage {
 
 #[cfg(test)]
 mod tests {
+    use operations::tiering::reports::MODES;
+
     use super::*;
-    use crate::tiering::reports::MODES;
 
     fn changed(mut storage: Storage, target: StorageMode) -> Storage {
         for ConfigChange { name, operation } in storage.changes(target) {

@@ -8,6 +8,13 @@ use client::admin::backup::BackupStatus;
 use client::admin::{Admin, ConfigResource, OffsetSpec, ResourceType, TopicDescription};
 use client::consumer::IsolationLevel;
 use config::StorageMode;
+use operations::arguments::{AskArguments, patterns};
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::refusals::broker_setting;
+use operations::tiering::HAS_STORE;
+use operations::tiering::reports::{StorageReports, wait_item};
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::{NodeId, TopicPartition};
@@ -15,13 +22,6 @@ use waits::{Explanation, FactValue};
 
 use super::storage_plan::Storage;
 use super::tier_costs::{self, BILLS};
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::refusals::broker_setting;
-use crate::tiering::HAS_STORE;
-use crate::tiering::reports::{StorageReports, wait_item};
-use crate::{completion, missing, patterns};
 
 const FACTS: &[Column] = &[
     column("topic", "name"),

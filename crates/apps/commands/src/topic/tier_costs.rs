@@ -3,11 +3,10 @@
 use client::admin::TopicDescription;
 use client::admin::backup::BackupStatus;
 use config::StorageMode;
+use operations::tiering::reports::{MODES, StorageReports};
 use terminal::output::{Column, Value, column, words};
 use tiering::Bill;
 use types::TopicPartition;
-
-use crate::tiering::reports::{MODES, StorageReports};
 
 pub(super) const BILLS: &[Column] = &[
     column("MODE", "mode"),

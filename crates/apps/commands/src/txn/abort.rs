@@ -5,13 +5,12 @@ use std::iter::once;
 use clap::Args;
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
+use operations::arguments::{ChangeArguments, topic_partition};
+use operations::caller::Caller;
+use operations::{completion, missing, rights};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::{Offset, TopicPartition};
-
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, rights, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct AbortArguments {

@@ -5,14 +5,13 @@ use std::time::Duration;
 use clap::Args;
 use connection::hanging::{OpenTransaction, hanging};
 use io::Clock;
+use operations::arguments::{AskArguments, patterns};
+use operations::caller::Caller;
+use operations::{completion, missing};
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::TopicPartition;
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, patterns};
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),

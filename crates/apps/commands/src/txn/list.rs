@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use clap::Args;
 use client::admin::TransactionsFilter;
+use operations::arguments::{AskArguments, patterns};
+use operations::by_broker;
+use operations::caller::Caller;
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{by_broker, patterns};
 
 const COLUMNS: &[Column] = &[
     column("NAME", "name"),

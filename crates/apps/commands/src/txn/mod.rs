@@ -6,9 +6,8 @@ mod find_hanging;
 mod list;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
-
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -3,14 +3,14 @@
 use clap::Args;
 use client::admin::acls::AclFilter;
 use client::admin::{Admin, ScramAlteration, ScramMechanism};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::{completion, missing, rights};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::ErrorCode;
 
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
 use crate::security::settings::ADMINISTRATOR;
-use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {

@@ -3,13 +3,12 @@
 use clap::Args;
 use client::ClientError;
 use client::admin::{Admin, Effect, FencedBrokers};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::completion;
+use operations::connect::with_short_timeouts;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::completion;
-use crate::connect::with_short_timeouts;
 
 #[derive(Args, Clone, Debug)]
 pub struct DisconnectArguments {

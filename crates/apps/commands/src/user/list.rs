@@ -2,13 +2,12 @@
 
 use clap::Args;
 use client::admin::{ScramCredential, ScramMechanism};
+use operations::arguments::{AskArguments, patterns};
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
 use types::ErrorCode;
-
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, missing, patterns};
 
 const COLUMNS: &[Column] =
     &[column("USER", "name"), column("MECHANISM", "mechanism"), column("ITERATIONS", "iterations")];

@@ -3,14 +3,13 @@
 mod delete;
 mod disconnect;
 mod list;
-pub(crate) mod password;
 mod set;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 
 use self::set::IfExists;
-use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]

@@ -6,20 +6,19 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum, ValueHint};
 use client::admin::{Admin, FencedBrokers, ScramAlteration, ScramMechanism, ScramPassword};
 use client::{ClientError, Secret};
+use operations::acls::principal;
+use operations::arguments::{ChangeArguments, password};
+use operations::caller::Caller;
+use operations::client_config::{self, Written};
+use operations::{completion, missing, rights};
 use security::Principal;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use types::ErrorCode;
 
-use super::password;
 use crate::acl::authorizer_settings::AuthorizerSettings;
-use crate::acl::principal;
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::client_config::{self, Written};
 use crate::rule::authored;
 use crate::security::settings::{self, ADMINISTRATOR};
-use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {

@@ -1,19 +1,19 @@
 //! `milena why bus` and `milena why rule`. docs/event-bus.md lists the codes.
 
+use operations::workers::json::{count, counted, line, member};
+use operations::workers::status::{FAILED, PAUSED, RUNNING, STOPPED, router_state};
+use operations::workers::{items, shortened, text};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::words;
 use waits::{Explanation, Report as Waits};
 
 use super::report;
+use crate::bus::BusArguments;
 use crate::bus::client::Bus;
-use crate::bus::json::{count, counted, line, member};
-use crate::bus::{BusArguments, router_state};
 use crate::connector::session::Session;
 use crate::rule::RuleArguments;
 use crate::rule::saved::{shown_address, target_in, waiting};
-use crate::workers::status::{FAILED, PAUSED, RUNNING, STOPPED};
-use crate::workers::{items, shortened, text};
 
 pub(super) async fn bus(arguments: &BusArguments, session: Session<'_>) -> Result<(), Failure> {
     let (bus, mut answer) = (session.bus(&arguments.bus).await?, Waits::default());

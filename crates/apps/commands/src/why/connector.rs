@@ -1,5 +1,10 @@
 //! `milena why connector`. The answer comes from the REST API, so any worker can give it.
 
+use operations::caller::Caller;
+use operations::first_few::named;
+use operations::workers::connector::Connector;
+use operations::workers::shortened;
+use operations::workers::status::{FAILED, PAUSED, Part, RUNNING, STOPPED, UNASSIGNED};
 use terminal::failure::Failure;
 use terminal::output::words;
 use waits::{Explanation, Report as Waits};
@@ -7,13 +12,8 @@ use waits::{Explanation, Report as Waits};
 use super::bus::behind_router;
 use super::report;
 use crate::bus::client::Bus;
-use crate::caller::Caller;
-use crate::checks::named;
 use crate::connector::session::{Session, read};
 use crate::connector::{NameArguments, lag};
-use crate::workers::connector::Connector;
-use crate::workers::shortened;
-use crate::workers::status::{FAILED, PAUSED, Part, RUNNING, STOPPED, UNASSIGNED};
 
 /// The ends of the keys that name the other system of a connector.
 const ADDRESS_ENDS: [&str; 10] =

@@ -4,16 +4,15 @@ use clap::Args;
 use client::ClientError;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
+use operations::any_group::{self, Group};
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::{completion, extent, first_few, missing};
 use terminal::failure::Failure;
 use waits::{Explanation, Report};
 
 use super::report;
-use crate::any_group::Group;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::topic::extent;
-use crate::{any_group, checks, completion, missing};
 
 /// The fact that says why the lag is missing or incomplete.
 const UNKNOWN_LAG: &str = "lag is not known";
@@ -69,7 +68,7 @@ async fn add_lag(admin: &Admin, name: &str, report: &mut Report) -> Result<(), C
         report.number("lag", lags.iter().map(|(_, lag)| *lag).fold(0, i64::saturating_add));
     }
     if !unknown.is_empty() {
-        report.list(UNKNOWN_LAG, checks::named(&unknown));
+        report.list(UNKNOWN_LAG, first_few::named(&unknown));
     }
     if group.description.is_some_and(|it| it.members.is_empty()) {
         let behind = lags.into_iter().filter(|(_, lag)| *lag > 0);

@@ -1,14 +1,14 @@
 //! `milena why jms`. The server knows the cause; docs/jms.md lists the codes.
 
+use operations::caller::Caller;
+use operations::jms::{self, Entry};
+use operations::workers::json::{count, is, line};
+use operations::workers::{items, text};
 use terminal::failure::Failure;
 use waits::{Explanation, Report as Waits};
 
 use super::report;
-use crate::bus::json::{count, is, line};
-use crate::caller::Caller;
 use crate::jms::NameArguments;
-use crate::jms::servers::{self, Entry};
-use crate::workers::{items, text};
 
 pub(super) fn jms(NameArguments { name, how }: &NameArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let (all, mut answer) = (how.entries(caller)?, Waits::default());
@@ -17,7 +17,7 @@ pub(super) fn jms(NameArguments { name, how }: &NameArguments, caller: &Caller<'
             .filter(|it| it.kind == "subscription" && text(&it.destination, "name") == name)
             .flat_map(waits),
     );
-    let entry = servers::named(all, name)?.remove(0);
+    let entry = jms::named(all, name)?.remove(0);
     answer.text("topic", text(&entry.destination, "topic"));
     answer.number("backlog", count(&entry.subscription, "backlog"));
     answer.waits = [waits(&entry), of_topic].concat();

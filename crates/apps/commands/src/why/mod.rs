@@ -8,12 +8,12 @@ mod partition;
 mod txn;
 
 use clap::Subcommand;
+use operations::caller::Caller;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use waits::{Explanation, FactValue, Report as Waits};
 
 use crate::bus::BusArguments;
-use crate::caller::Caller;
 use crate::connector::NameArguments;
 use crate::rule::RuleArguments;
 

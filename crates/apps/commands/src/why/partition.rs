@@ -1,15 +1,15 @@
 //! `milena why partition`.
 
 use clap::Args;
+use operations::arguments::{AskArguments, topic_partition};
+use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::tiering::reports::StorageReports;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use types::TopicPartition;
 
 use super::report;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::connect::with_short_timeouts;
-use crate::tiering::reports::StorageReports;
-use crate::{completion, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct PartitionArguments {

@@ -1,12 +1,12 @@
 //! `milena why txn`.
 
 use clap::Args;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 
 use super::report;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct TxnArguments {

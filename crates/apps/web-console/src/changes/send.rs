@@ -5,7 +5,7 @@ use client::PartitionIndex;
 use client::producer::partitioner::partition_of_key;
 use client::producer::{Acks, Producer, ProducerConfig, ProducerRecord, RecordMetadata};
 use commands::produce::tombstones;
-use commands::refusals;
+use operations::refusals;
 use record::HeaderRef;
 use record_formats::record_json::{self, RecordToProduce};
 use registry_client::Encoder;

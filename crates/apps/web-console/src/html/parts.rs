@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 
-use commands::checks::{Finding, State};
 use maud::{Html, html};
+use operations::checks::{Finding, State};
 pub(crate) use record_formats::spreadsheet::inert;
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Value, words};

@@ -4,9 +4,9 @@
 mod steps;
 
 use client::Secret;
-use commands::config::value;
-use commands::workers::without_secrets;
 use maud::html;
+use operations::arguments::value;
+use operations::workers::without_secrets;
 use terminal::failure::Failure;
 use terminal::output::Value;
 

@@ -2,8 +2,8 @@
 //!
 //! *Invariant:* after [`gather`], the values of a change have all settings in `settings`, as JSON and without secrets.
 
-use commands::workers::{CLASS, Config, Definition, Secrets, has_placeholder};
 use maud::{Html, html};
+use operations::workers::{CLASS, Config, Definition, Secrets, has_placeholder};
 use terminal::failure::Failure;
 use terminal::output::{Format, Report, Value, View};
 

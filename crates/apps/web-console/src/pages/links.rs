@@ -1,6 +1,6 @@
 //! The page about links to other clusters.
 
-use commands::checks::{Finding, State};
+use operations::checks::{Finding, State};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 

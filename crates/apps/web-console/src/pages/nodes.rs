@@ -54,7 +54,7 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
         let ask = |verb| {
             threads.spawn(move || {
                 let _context = visit.console.runtime.enter();
-                let admin = commands::connect::with_short_timeouts(visit.admin());
+                let admin = operations::connect::with_short_timeouts(visit.admin());
                 Command::new(verb).run(&admin, &visit.services, &visit.session, &visit.console, None)
             })
         };

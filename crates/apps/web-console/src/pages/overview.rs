@@ -1,8 +1,8 @@
 //! The overview page of a cluster: current problems, throughput, lag and latency. The page shows the latest sample, and
 //! sends no request of its own.
 
-use commands::checks::{Finding, State};
 use maud::html;
+use operations::checks::{Finding, State};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column, words};
 

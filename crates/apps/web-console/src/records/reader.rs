@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
-use commands::workers::without_secrets;
+use operations::workers::without_secrets;
 use record_loops::console::{Event, Feed, Listener, Next, PARTITIONS_MAX, Ranges, SchemaDecoder};
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;

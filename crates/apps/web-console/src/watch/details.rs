@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use client::ClientError;
 use client::admin::{Admin, OffsetSpec};
-use commands::snapshot::{Partitions, Scope, Survey};
+use operations::snapshot::{Partitions, Scope, Survey};
 use tokio::time::Instant;
 
 use super::pace::Depth;
@@ -66,7 +66,7 @@ async fn add_policies(topics: &mut [TopicFigures], admin: &Admin) {
 async fn add_members(figures: &mut Figures, admin: &Admin) {
     let active = figures.groups.iter().filter(|(_, group)| group.state != "Empty");
     let active: Vec<_> = active.map(|(name, _)| name.clone()).collect();
-    let described = commands::any_group::describe(admin, &active).await.unwrap_or_default();
+    let described = operations::any_group::describe(admin, &active).await.unwrap_or_default();
     for (name, group) in &mut figures.groups {
         let members =
             described.get(name).and_then(|described| Some(described.as_ref().ok()?.common.members.len()));

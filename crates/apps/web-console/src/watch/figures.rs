@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::AddAssign;
 use std::sync::Arc;
 
-use commands::snapshot::{GroupSnapshot, Partitions, Snapshot};
+use operations::snapshot::{GroupSnapshot, Partitions, Snapshot};
 use tokio::time::Instant;
 use types::measures::lag;
 use types::{Offset, TopicName, TopicPartition};
@@ -62,7 +62,7 @@ pub(crate) struct TopicFigures {
 /// The offsets and the size in bytes of a partition's log.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Log {
-    /// See [`commands::snapshot::PartitionSnapshot::start`].
+    /// See [`operations::snapshot::PartitionSnapshot::start`].
     start: i64,
     end: Option<i64>,
     bytes: Option<i64>,
@@ -270,7 +270,7 @@ fn flow(before: Option<&Log>, after: &Log, seconds: Option<f64>) -> Flow {
 mod tests {
     use std::time::Duration;
 
-    use commands::snapshot::{NodeSnapshot, PartitionSnapshot};
+    use operations::snapshot::{NodeSnapshot, PartitionSnapshot};
 
     use super::*;
 

@@ -20,8 +20,8 @@ use std::time::Duration;
 
 use client::admin::{Admin, FencedBrokers};
 use client::{ClientConfig, ClientError, Clock, NetworkClient, Secret};
-use commands::checks::{self, Finding};
 use connection::block_in;
+use operations::checks::{self, Finding};
 use terminal::failure::{Failure, FailureClass};
 use tokio::runtime::Handle;
 use tokio::time::Instant;

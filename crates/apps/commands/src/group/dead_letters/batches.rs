@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 
 use client::admin::TopicDescription;
 use client::producer::partitioner::partition_of_key;
+use operations::log_reader::Record;
 use types::TopicPartition;
 
 use super::letter_set::{LetterRange, LetterSet};
 use super::outcomes::Outcome;
-use crate::log_reader::Record;
 
 /// The bytes of a batch with several records. The limit is below the default of `max.message.bytes`.
 const BATCH_BYTES_MAX: usize = 1_000_000;

@@ -1,9 +1,9 @@
 //! A dead letter: a record whose headers name the one that a group has given up. Any producer may have written it.
 
+use operations::log_reader::Record;
 use types::TopicPartition;
 
 use super::letter_set::LetterRange;
-use crate::log_reader::Record;
 
 /// The length of the longest name of a topic.
 pub(super) const TOPIC_LENGTH_MAX: usize = 249;

@@ -6,16 +6,16 @@ use std::sync::Arc;
 
 use clap::Args;
 use client::admin::{Admin, ConfigResource, ConfigSource, ResourceType};
+use operations::any_group::Group;
+use operations::log_reader::{self, Reader};
+use operations::workers::Secrets;
+use operations::{completion, missing};
 use terminal::failure::Failure;
 use types::TopicPartition;
 
 use super::letter::{Letter, Writer};
 use super::letter_set::{LetterRange, LetterSet};
 use super::receipts::Receipts;
-use crate::any_group::Group;
-use crate::log_reader::{self, Reader};
-use crate::workers::Secrets;
-use crate::{completion, missing};
 
 /// The setting of a group that names the topic.
 const TOPIC_KEY: &str = "errors.deadletterqueue.topic.name";

@@ -4,15 +4,15 @@ use std::num::NonZeroUsize;
 
 use clap::Args;
 use client::admin::Admin;
+use operations::any_group;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::log_reader::Reader;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
 use super::letter::Letter;
 use super::letters::{LetterArguments, Letters};
-use crate::any_group;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::log_reader::Reader;
 
 const COLUMNS: &[Column] = &[
     column("LETTER", "name"),

@@ -5,12 +5,12 @@ use std::ops::Range;
 
 use client::admin::Admin;
 use client::consumer::IsolationLevel;
+use operations::any_group::Group;
+use operations::log_reader::{self, Reader, Record};
 use terminal::failure::Failure;
 use types::{Offset, TopicPartition};
 
 use super::verdict::{Obstacle, Source};
-use crate::any_group::Group;
-use crate::log_reader::{self, Reader, Record};
 
 /// A partition before anything was sent to it.
 #[derive(Clone, Debug)]

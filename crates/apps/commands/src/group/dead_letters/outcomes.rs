@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use operations::arguments::ChangeArguments;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, Value, View, column, words};
 use types::TopicPartition;
 
 use super::letter_set::{LetterRange, LetterSet};
 use super::verdict::Obstacle;
-use crate::arguments::ChangeArguments;
 
 const COLUMNS: &[Column] = &[
     column("LETTERS", "letters"),

@@ -6,13 +6,13 @@
 use client::AutoCreate;
 use client::admin::{Admin, Effect, NewTopic, TopicDescription};
 use client::producer::{Acks, Producer, ProducerRecord};
+use operations::log_reader::{self, Reader};
+use operations::refusals;
 use terminal::failure::Failure;
 use types::{ErrorCode, Offset, TopicPartition};
 
 use super::journal::{Journal, Receipt};
 use super::letter::TOPIC_LENGTH_MAX;
-use crate::log_reader::{self, Reader};
-use crate::refusals;
 
 const SUFFIX: &str = ".sent-back";
 

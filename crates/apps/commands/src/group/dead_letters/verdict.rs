@@ -1,7 +1,7 @@
 //! What is sent for a dead letter, or why nothing is.
 
 use super::letter::Letter;
-use crate::log_reader::Record;
+use operations::log_reader::Record;
 
 /// Why a letter is not sent back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use client::ClientError;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
+use operations::any_group::Group;
+use operations::{holders, missing, rights};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
 use types::{ErrorCode, Offset, TopicPartition};
 
 use super::target::{Known, Target};
 use super::{ResetArguments, scope};
-use crate::any_group::Group;
-use crate::{holders, missing, rights};
 
 /// The options that apply to every group.
 pub(super) struct Reset<'a> {

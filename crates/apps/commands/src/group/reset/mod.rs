@@ -18,6 +18,10 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use client::admin::Admin;
+use operations::any_group::Group;
+use operations::arguments::AskArguments;
+use operations::caller::Caller;
+use operations::completion;
 use record_formats::{datetime, duration};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
@@ -25,10 +29,6 @@ use types::{ErrorCode, PartitionIndex, TopicPartition};
 
 use self::group::{Move, Outcome, Reset};
 use self::target::Target;
-use crate::any_group::Group;
-use crate::arguments::AskArguments;
-use crate::caller::Caller;
-use crate::completion;
 
 const COLUMNS: &[Column] = &[
     column("GROUP", "group"),

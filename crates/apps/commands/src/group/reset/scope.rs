@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use client::admin::Admin;
+use operations::{by_broker, holders, missing};
 use terminal::failure::Failure;
 use types::{ErrorCode, TopicPartition};
 
 use super::ResetArguments;
 use super::target::Target;
-use crate::{by_broker, holders, missing};
 
 /// The groups, without duplicates.
 pub(super) async fn groups(

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use operations::arguments::topic_partition;
 use types::{PartitionIndex, TopicPartition};
 
 use super::plan::Plan;
-use crate::topic_partition;
 
 /// The target that the options describe.
 #[derive(Clone, Debug, PartialEq, Eq)]

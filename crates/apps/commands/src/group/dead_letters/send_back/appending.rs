@@ -5,6 +5,8 @@ use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
 use client::producer::repeatable::{self, Fate};
 use client::producer::{Acks, Codec, Compression, HeaderRef, ProducerRecord};
+use operations::log_reader::Record;
+use operations::refusals;
 use record_formats::sending::TopicRules;
 use terminal::failure::Failure;
 use types::{ErrorCode, ProducerId, TopicPartition};
@@ -13,8 +15,6 @@ use super::Sending;
 use crate::group::dead_letters::batches::{Batches, Entry, letters_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt};
 use crate::group::dead_letters::outcomes::Outcome;
-use crate::log_reader::Record;
-use crate::refusals;
 
 impl Sending<'_> {
     /// Sends records, and notes the outcomes of their letters.

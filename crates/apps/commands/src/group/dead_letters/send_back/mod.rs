@@ -14,6 +14,10 @@ use std::time::Duration;
 use clap::{ArgGroup, Args};
 use client::admin::{Admin, TopicDescription};
 use client::producer::{Producer, ProducerConfig};
+use operations::arguments::ChangeArguments;
+use operations::caller::Caller;
+use operations::log_reader::{self, KEPT_BYTES_MAX, Reader, Record};
+use operations::{completion, missing};
 use record_formats::sending::TopicRules;
 use terminal::failure::Failure;
 use types::TopicPartition;
@@ -25,10 +29,6 @@ use super::letters::{LetterArguments, Letters};
 use super::originals::Originals;
 use super::outcomes::{Outcome, Outcomes};
 use super::verdict::{Content, Obstacle, Rules};
-use crate::arguments::ChangeArguments;
-use crate::caller::Caller;
-use crate::log_reader::{self, KEPT_BYTES_MAX, Reader, Record};
-use crate::{completion, missing};
 
 /// Letters in a round.
 const ROUND_MAX: usize = 1_000;

@@ -6,18 +6,18 @@
 use client::admin::{Admin, FencedBrokers};
 use client::consumer::IsolationLevel::ReadUncommitted;
 use client::producer::repeatable::Fate;
+use operations::connect::with_short_timeouts;
+use operations::log_reader::{self, KEPT_BYTES_MAX, Reader};
+use operations::refusals;
 use terminal::failure::Failure;
 
 use super::{Sending, identify};
-use crate::connect::with_short_timeouts;
 use crate::group::dead_letters::batches::{Entry, bytes_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt, Remedy, Trace};
 use crate::group::dead_letters::letter::Letter;
 use crate::group::dead_letters::letter_set::LetterSet;
 use crate::group::dead_letters::outcomes::Outcome;
 use crate::group::dead_letters::verdict::Obstacle;
-use crate::log_reader::{self, KEPT_BYTES_MAX, Reader};
-use crate::refusals;
 
 const EXPIRATION: &str = "producer.id.expiration.ms";
 
