@@ -12,7 +12,7 @@ use crate::topics::Configs;
 
 /// Connectors follow `root`.
 const LOGGERS: LoggerTable =
-    &[("org.apache.kafka.clients", &["client"]), ("org.apache.kafka.connect", &["connect_worker"])];
+    &[("org.apache.kafka.clients", &["milena_client"]), ("org.apache.kafka.connect", &["connect_worker"])];
 
 pub(crate) struct Levels {
     filter: LogFilter,

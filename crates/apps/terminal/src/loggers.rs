@@ -10,7 +10,7 @@ use std::fmt;
 use config::{LogLevel, Loggers, ROOT_LOGGER};
 use types::Mutex;
 
-/// Each logger, and the modules that it controls, which [`current_names`] completes. Loggers without modules exist only to be inherited from.
+/// Each logger, and the modules that it controls. Loggers without modules exist only to be inherited from.
 const LOGGERS: LoggerTable = &[
     ("kafka", &[]),
     ("kafka.coordinator.group", &["broker::coordinators"]),
@@ -29,6 +29,14 @@ const LOGGERS: LoggerTable = &[
             "web_api",
             "node",
             "command_line",
+            "commands",
+            "connection",
+            "kafka_commands",
+            "kafka_node_commands",
+            "kcat",
+            "record_formats",
+            "terminal",
+            "web_console",
             "gateway",
             "registry_client",
             "registry_service",
@@ -36,7 +44,7 @@ const LOGGERS: LoggerTable = &[
     ),
     ("kafka.server.metadata", &["broker::metadata_applier"]),
     ("org.apache.kafka", &[]),
-    ("org.apache.kafka.clients", &["client"]),
+    ("org.apache.kafka.clients", &["milena_client"]),
     ("org.apache.kafka.common.security.kerberos", &["kerberos_login"]),
     ("org.apache.kafka.common.security.oauthbearer", &["oauth"]),
     ("org.apache.kafka.controller", &["controller", "controller_node"]),
@@ -50,28 +58,6 @@ const LOGGERS: LoggerTable = &[
     (
         "org.apache.kafka.storage.internals.log.LogCleaner",
         &["broker::log_cleaner", "storage::cleaner", "storage::log_dirs::cleaning"],
-    ),
-];
-
-/// Earlier names of modules, which filters may still use, and where their code is now.
-const RENAMED: &[(&str, &[&str])] = &[
-    ("log", &["storage"]),
-    ("http_server", &["web"]),
-    ("commands", &["commands", "connection"]),
-    ("kafka_commands", &["kafka_commands", "kafka_node_commands", "record_formats"]),
-    (
-        "command_line",
-        &[
-            "command_line",
-            "commands",
-            "kafka_commands",
-            "kcat",
-            "kafka_node_commands",
-            "connection",
-            "record_formats",
-            "web_console",
-            "terminal",
-        ],
     ),
 ];
 
@@ -124,7 +110,7 @@ impl LogFilter {
         let mut filter = format!("{},{}", self.start, directive(root));
         for (name, parts) in self.loggers {
             let level = directive(self.effective(own, name));
-            modules(parts).for_each(|part| filter.push_str(&format!(",{part}={level}")));
+            parts.iter().for_each(|part| filter.push_str(&format!(",{part}={level}")));
         }
         filter
     }
@@ -165,37 +151,20 @@ fn level_at_start(filter: &str, part: Option<&str>) -> Option<LogLevel> {
     })
 }
 
-/// The modules that have the code of the module `name` today.
-fn current_names<'a>(name: &'a &'a str) -> &'a [&'a str] {
-    let renamed = RENAMED.iter().find(|(earlier, _)| earlier == name);
-    renamed.map_or(std::slice::from_ref(name), |(_, current)| current)
-}
-
-/// All modules of a logger in [`LOGGERS`].
-fn modules(parts: &'static [&str]) -> impl Iterator<Item = &'static &'static str> {
-    parts.iter().flat_map(current_names)
-}
-
-/// The filter with the names that modules have now, and without spaces between its directives.
-pub fn with_current_names(filter: &str) -> String {
-    let current = |directive: &str| {
-        let end = directive.find(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        let (name, rest) = directive.split_at(end.unwrap_or(directive.len()));
-        // What was in `command_line::commands` is at the top of its crate now.
-        let moved = rest.strip_prefix("::commands").filter(|_| name == "command_line");
-        if let Some(rest) = moved {
-            return format!("commands{rest}");
-        }
-        current_names(&name).iter().map(|name| format!("{name}{rest}")).collect::<Vec<_>>().join(",")
-    };
-    filter.split(',').map(str::trim).map(current).collect::<Vec<_>>().join(",")
+/// The filter without spaces between its directives, and with the client's crate name in place of `client`.
+pub fn normalized(filter: &str) -> String {
+    let directives = filter.split(',').map(str::trim).map(|directive| {
+        let name = directive.split(['=', ':', '[']).next();
+        if name == Some("client") { format!("milena_{directive}") } else { directive.to_owned() }
+    });
+    directives.collect::<Vec<_>>().join(",")
 }
 
 /// The first word of a filter that is neither a level nor a module. `EnvFilter` would treat it as the name of a module, so a
 /// mistyped level would disable the whole log.
 pub fn unknown_word(filter: &str) -> Option<&str> {
     let is_part = |word: &str| {
-        let mut parts = LOGGERS.iter().flat_map(|(_, parts)| modules(parts));
+        let mut parts = LOGGERS.iter().flat_map(|(_, parts)| *parts);
         parts.any(|part| {
             word.strip_prefix(*part).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
         })
@@ -287,26 +256,16 @@ mod tests {
     }
 
     #[test]
-    fn modules_keep_their_earlier_names_in_filters() {
-        let filter = with_current_names("info, log::cleaner=debug,log,log=warn,net::log=debug,[log]=trace");
-        assert_eq!(filter, "info,storage::cleaner=debug,storage,storage=warn,net::log=debug,[log]=trace");
+    fn the_client_has_a_short_name_in_filters() {
+        let filter =
+            normalized("info, client=debug,client,client::producer=warn,net::client=off,clients=off");
+        assert_eq!(
+            filter,
+            "info,milena_client=debug,milena_client,milena_client::producer=warn,net::client=off,clients=off"
+        );
         assert_eq!(unknown_word(&filter), None);
-        let split = with_current_names("command_line=debug");
-        let crates = [
-            "command_line",
-            "commands",
-            "kafka_commands",
-            "kcat",
-            "kafka_node_commands",
-            "connection",
-            "record_formats",
-            "web_console",
-            "terminal",
-        ];
-        assert_eq!(split, crates.map(|name| format!("{name}=debug")).join(","));
-        let inner = with_current_names("command_line::commands::connect=warn,command_line::commands");
-        assert_eq!(inner, "commands::connect=warn,commands");
-        assert_eq!(with_current_names("commands=debug"), "commands=debug,connection=debug");
+        let (log, _) = log(&filter);
+        assert_eq!(log.levels()["org.apache.kafka.clients"], LogLevel::Debug);
     }
 
     /// Checks that the filter is valid, and that each module has the level of its logger, not that of a module with the same
@@ -356,7 +315,7 @@ mod tests {
             parts_that_log(source, name, &mut saying);
         }
         assert!(saying.len() > 20, "{saying:?}");
-        let parts = || LOGGERS.iter().flat_map(|(_, parts)| modules(parts));
+        let parts = || LOGGERS.iter().flat_map(|(_, parts)| *parts);
         let is_of = |saying: &str, part: &str| saying == part || saying.starts_with(&format!("{part}::"));
         for said in &saying {
             assert!(parts().any(|part| is_of(said, part)), "{said} has no logger");
@@ -366,7 +325,7 @@ mod tests {
     #[test]
     fn every_part_is_there() {
         let sources = sources();
-        for part in LOGGERS.iter().flat_map(|(_, parts)| modules(parts)) {
+        for part in LOGGERS.iter().flat_map(|(_, parts)| *parts) {
             let (room, module) = part.split_once("::").unwrap_or((part, ""));
             let source = sources[room].join(module.replace("::", "/"));
             assert!(source.is_dir() || source.with_extension("rs").is_file(), "{part}");
@@ -375,7 +334,7 @@ mod tests {
 
     #[test]
     fn every_module_belongs_to_one_logger() {
-        let mut parts: Vec<_> = LOGGERS.iter().flat_map(|(_, parts)| modules(parts)).collect();
+        let mut parts: Vec<_> = LOGGERS.iter().flat_map(|(_, parts)| *parts).collect();
         let count = parts.len();
         parts.sort_unstable();
         parts.dedup();

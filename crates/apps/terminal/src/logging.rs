@@ -56,10 +56,9 @@ pub fn start(arguments: &LogArguments, default_level: &str) -> Result<LogFilter,
     // Other programs read this variable, too: a value without any of our modules is ignored.
     let is_for_us = |filter: &String| !filter.is_empty() && loggers::unknown_word(filter).is_none();
     let from_environment = std::env::var(EnvFilter::DEFAULT_ENV).ok();
-    let from_environment =
-        from_environment.map(|filter| loggers::with_current_names(&filter)).filter(is_for_us);
+    let from_environment = from_environment.map(|filter| loggers::normalized(&filter)).filter(is_for_us);
     // `EnvFilter` treats a space as part of a name, so "info " would not be a level.
-    let from_arguments = arguments.log_level.as_deref().map(loggers::with_current_names);
+    let from_arguments = arguments.log_level.as_deref().map(loggers::normalized);
     let wanted = from_arguments.or(from_environment).unwrap_or_else(|| default_level.to_owned());
     let refused = |reason: String| {
         let message = format!("the log level {wanted:?} is not a filter ({reason})");
