@@ -21,8 +21,7 @@ pub fn of_root(workspace: &Workspace) -> Table {
     let version = workspace.shared["package"]["version"].as_str().expect("a version is a string");
     let dependencies = section(&mut shared, "dependencies");
     remove_unpublished(workspace, dependencies);
-    for name in workspace.members.keys() {
-        let dependency = section(dependencies, name);
+    for (name, dependency) in published(workspace, dependencies) {
         set(dependency, "package", published_name(name));
         set(dependency, "path", published_name(name));
         // Inner crates promise each other nothing from one release to the next.
@@ -51,19 +50,30 @@ pub fn of_member(workspace: &Workspace, name: &str) -> Table {
 
 /// Removes those of our crates that the copy does not have, such as `testkit`.
 fn remove_unpublished(workspace: &Workspace, list: &mut Table) {
-    list.retain(|name, _| workspace.members.contains_key(name) || workspace.directory_of(name).is_none());
+    list.retain(|key, _| {
+        let name = workspace.package_of(key);
+        workspace.members.contains_key(name) || workspace.directory_of(name).is_none()
+    });
 }
 
 /// The tests of `client` need `embedded`, which needs `client`, so neither could be published first. Cargo leaves a
 /// dev-dependency without a version out of the package, which ends all such circles.
 fn remove_versions(workspace: &Workspace, list: &mut Table) {
-    for name in workspace.members.keys() {
-        if let Some(Value::Table(dependency)) = list.get_mut(name) {
-            dependency.remove("workspace");
-            set(dependency, "package", published_name(name));
-            set(dependency, "path", format!("../{}", published_name(name)));
-        }
+    for (name, dependency) in published(workspace, list) {
+        dependency.remove("workspace");
+        set(dependency, "package", published_name(name));
+        set(dependency, "path", format!("../{}", published_name(name)));
     }
+}
+
+/// The dependencies in `list` that are published, each with its package name in the repository.
+fn published<'a>(
+    workspace: &'a Workspace,
+    list: &'a mut Table,
+) -> impl Iterator<Item = (&'a str, &'a mut Table)> {
+    list.iter_mut()
+        .filter_map(|(key, entry)| Some((workspace.package_of(key), entry.as_table_mut()?)))
+        .filter(|(name, _)| workspace.members.contains_key(*name))
 }
 
 /// The table at `key`, which is added if it is missing.

@@ -34,11 +34,20 @@ fn a_library_has_the_name_of_the_project_once_and_keeps_its_name_in_code() {
 }
 
 #[test]
+fn a_library_with_a_short_key_is_published_once() {
+    let workspace = workspace();
+    assert!(workspace.members.contains_key("milena-embedded") && !workspace.members.contains_key("client"));
+    let dependencies = &manifests::of_root(&workspace)["workspace"]["dependencies"];
+    assert_eq!(dependencies["client"]["path"].as_str(), Some("milena-client"));
+    assert_eq!(dependencies["client"], dependencies["milena-client"]);
+}
+
+#[test]
 fn tests_depend_on_our_crates_by_path_alone() {
     let list = &manifests::of_member(&workspace(), "milena-streams")["dev-dependencies"];
     let by_path = toml::toml! {
-        package = "milena-internal-embedded"
-        path = "../milena-internal-embedded"
+        package = "milena-embedded"
+        path = "../milena-embedded"
     };
     assert_eq!(list["embedded"].as_table(), Some(&by_path));
     assert_eq!(list.get("registry-service"), None);

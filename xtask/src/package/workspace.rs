@@ -38,7 +38,8 @@ impl Workspace {
         let mut workspace = Self { shared: shared.try_into()?, members: BTreeMap::new() };
         let overview = read(&root.join("crates/README.md"))?;
         let mut needed = Vec::from(LIBRARIES.map(str::to_owned));
-        while let Some(name) = needed.pop() {
+        while let Some(key) = needed.pop() {
+            let name = workspace.package_of(&key).to_owned();
             let Some(directory) = workspace.directory_of(&name) else { continue };
             if workspace.members.contains_key(&name) {
                 continue;
@@ -55,9 +56,17 @@ impl Workspace {
         Ok(workspace)
     }
 
-    /// The place of a dependency from the repository's root; `None` for other people's.
+    /// The package that a dependency `key` stands for, such as `milena-client` for `client`.
+    pub fn package_of<'a>(&'a self, key: &'a str) -> &'a str {
+        let renamed = self.shared["dependencies"].get(key).and_then(|entry| entry.get("package")?.as_str());
+        renamed.unwrap_or(key)
+    }
+
+    /// The place of a package from the repository's root; `None` for other people's.
     pub fn directory_of(&self, name: &str) -> Option<PathBuf> {
-        self.shared["dependencies"].get(name)?.get("path")?.as_str().map(PathBuf::from)
+        let mut entries = self.shared["dependencies"].as_table()?.iter();
+        let (_, entry) = entries.find(|(key, _)| self.package_of(key) == name)?;
+        entry.get("path")?.as_str().map(PathBuf::from)
     }
 }
 

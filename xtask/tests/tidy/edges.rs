@@ -164,8 +164,11 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "audit-trail",
         ],
     ),
-    ("client", 6, &["types", "waits", "record", "protocol", "security", "io", "net", "client-security"]),
-    ("milena-client", 6, &["client"]),
+    (
+        "milena-client",
+        6,
+        &["types", "waits", "record", "protocol", "security", "io", "net", "client-security"],
+    ),
     ("streams", 6, &["types", "record", "protocol", "metrics", "topology", "io", "state-store", "client"]),
     ("streams-registry", 6, &["types", "schemas", "topology", "io", "registry-client"]),
     ("milena-streams", 6, &["topology", "client", "streams", "streams-registry"]),
@@ -401,7 +404,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("milena", 7, &["command-line", "shared-features"]),
     ("protocol-generator", 0, &[]),
     (
-        "embedded",
+        "milena-embedded",
         7,
         &[
             "types",
@@ -417,7 +420,6 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "node",
         ],
     ),
-    ("milena-embedded", 7, &["embedded"]),
     (
         "sim",
         0,
@@ -445,9 +447,18 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("xtask", 0, &["types"]),
 ];
 
+/// The package that a dependency key stands for. The root manifest has short keys for two libraries.
+fn package(key: &str) -> &str {
+    match key {
+        "client" => "milena-client",
+        "embedded" => "milena-embedded",
+        _ => key,
+    }
+}
+
 /// The layer of a crate, by its name.
 pub fn layer(room: &str) -> Option<u8> {
-    ROOMS.iter().find(|(name, ..)| *name == room).map(|(_, layer, _)| *layer)
+    ROOMS.iter().find(|(name, ..)| *name == package(room)).map(|(_, layer, _)| *layer)
 }
 
 #[test]
@@ -460,7 +471,7 @@ fn every_edge_between_crates_is_allowed() {
             continue;
         };
         for dependency in dependencies(manifest) {
-            if manifests.contains_key(&dependency) && !allowed.contains(&dependency.as_str()) {
+            if manifests.contains_key(&dependency) && !allowed.iter().any(|key| package(key) == dependency) {
                 breaches.push(format!("{room} -> {dependency}: not an allowed edge"));
             }
         }
@@ -512,7 +523,7 @@ fn path_between(manifests: &BTreeMap<String, String>, from: &str, to: &str) -> O
 }
 
 /// The packages for other people's programs, which pass on what these programs need.
-const PUBLIC: [&str; 4] = ["milena-client", "client", "milena-embedded", "embedded"];
+const PUBLIC: [&str; 2] = ["milena-client", "milena-embedded"];
 
 #[test]
 fn no_crate_passes_on_a_whole_crate() {
@@ -532,7 +543,7 @@ fn no_crate_passes_on_a_whole_crate() {
 fn whole_crate(line: &str, manifests: &BTreeMap<String, String>) -> Option<String> {
     let path = line.trim().strip_prefix("pub use ")?.strip_suffix(';')?;
     let path = path.split(" as ").next()?.trim_end_matches("::*").trim_start_matches("::");
-    let name = path.replace('_', "-");
+    let name = package(&path.replace('_', "-")).to_owned();
     manifests.contains_key(&name).then_some(name)
 }
 
@@ -573,6 +584,14 @@ fn an_edge_in_any_notation_is_seen() {
     assert_eq!(built_for_users(manifest), ["io", "log", "net", "raft", "xtask"]);
 }
 
+#[test]
+fn a_short_key_is_an_edge_to_its_package() {
+    let manifests = manifests();
+    for name in dependencies("[dependencies]\nclient.workspace = true\n[dependencies.embedded]\n") {
+        assert!(manifests.contains_key(&name), "{name} is no package");
+    }
+}
+
 /// Manifest text by crate name, of every crate of the workspace.
 pub fn manifests() -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
@@ -603,7 +622,7 @@ fn dependencies(manifest: &str) -> Vec<String> {
     listed(manifest, "dependencies")
 }
 
-/// Names under a kind of dependencies and its per-target forms, in the manifest's order.
+/// Package names under a kind of dependencies and its per-target forms, in the manifest's order.
 fn listed(manifest: &str, kind: &str) -> Vec<String> {
     let mut names = Vec::new();
     let mut listing = false;
@@ -612,11 +631,11 @@ fn listed(manifest: &str, kind: &str) -> Vec<String> {
             let section = section.rsplit_once("'.").map_or(section, |(_, section)| section);
             listing = section == kind;
             if let Some(name) = section.strip_prefix(kind).and_then(|rest| rest.strip_prefix('.')) {
-                names.push(name.to_owned());
+                names.push(package(name).to_owned());
             }
         } else if listing && !line.is_empty() && !line.starts_with('#') {
             let end = line.find(['.', ' ', '=']).unwrap_or(line.len());
-            names.push(line[..end].to_owned());
+            names.push(package(&line[..end]).to_owned());
         }
     }
     names

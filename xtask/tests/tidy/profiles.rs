@@ -20,10 +20,7 @@ fn the_programs_have_no_level_of_their_own() {
     let manifest = tree::text("Cargo.toml").expect("the manifest");
     for profile in ["release", "dist"] {
         let named = levels(&manifest, profile);
-        assert!(
-            ["milena", "milena-connect", "connect"].iter().all(|it| !named.contains_key(it)),
-            "{profile}"
-        );
+        assert!(["milena", "milena-connect"].iter().all(|it| !named.contains_key(it)), "{profile}");
     }
 }
 

@@ -3,7 +3,7 @@
 use std::sync::mpsc;
 
 use broker::Broker;
-use client::{ClientConfig, NetworkClient};
+use milena_client::{ClientConfig, NetworkClient};
 use node::NodeError;
 use types::BrokerEpoch;
 

@@ -33,9 +33,9 @@ mod milena;
 mod script;
 mod virtual_time;
 
-pub use ::client;
 pub use config::ConfigError;
 pub use io::{Clock, Entropy};
+pub use milena_client as client;
 pub use types::ErrorCode;
 
 pub use builder::Builder;

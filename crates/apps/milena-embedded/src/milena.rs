@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::thread;
 use std::time::Duration;
 
-use client::{ClientConfig, NetworkClient};
 use group_coordinator::RebalanceGroup;
 use handlers::Handlers;
 use io::Clock;
+use milena_client::{ClientConfig, NetworkClient};
 use node::NodeError;
 use tokio::runtime;
 use tokio::sync::oneshot;

@@ -32,9 +32,9 @@ fn no_thread_no_descriptor_and_no_file_is_left() {
     let node = Milena::builder().data_dir(directory.path()).start().expect("started");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("built");
     runtime.block_on(async move {
-        let admin = client::admin::Admin::new(node.client("test"));
+        let admin = milena_client::admin::Admin::new(node.client("test"));
         let described =
-            admin.describe_cluster(client::admin::FencedBrokers::Excluded).await.expect("answered");
+            admin.describe_cluster(milena_client::admin::FencedBrokers::Excluded).await.expect("answered");
         assert_eq!(described.cluster_id, node.cluster_id());
         node.stop().await.expect("it had not failed");
     });

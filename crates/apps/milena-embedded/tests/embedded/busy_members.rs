@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use client::admin::{Effect, NewTopic};
-use client::consumer::{Consumer, ConsumerConfig, GroupProtocol, OffsetReset};
-use client::producer::{Producer, ProducerConfig, ProducerRecord};
+use milena_client::admin::{Effect, NewTopic};
+use milena_client::consumer::{Consumer, ConsumerConfig, GroupProtocol, OffsetReset};
+use milena_client::producer::{Producer, ProducerConfig, ProducerRecord};
 use milena_embedded::Milena;
 use tokio::time::timeout;
 use types::PartitionIndex;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use client::admin::{Admin, Effect, GroupDescription, NewTopic, OffsetSpec};
-use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
-use client::producer::{Producer, ProducerConfig, ProducerRecord};
-use client::{ClientConfig, ClientError, NetworkClient};
+use milena_client::admin::{Admin, Effect, GroupDescription, NewTopic, OffsetSpec};
+use milena_client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
+use milena_client::producer::{Producer, ProducerConfig, ProducerRecord};
+use milena_client::{ClientConfig, ClientError, NetworkClient};
 use milena_embedded::Milena;
 use types::{Offset, PartitionIndex, TopicPartition};
 

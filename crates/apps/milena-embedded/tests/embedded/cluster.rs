@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use client::admin::{Admin, Effect, FencedBrokers, NewTopic, TopicDescription};
-use client::producer::{Producer, ProducerConfig, ProducerRecord};
-use client::{ClientConfig, NetworkClient};
+use milena_client::admin::{Admin, Effect, FencedBrokers, NewTopic, TopicDescription};
+use milena_client::producer::{Producer, ProducerConfig, ProducerRecord};
+use milena_client::{ClientConfig, NetworkClient};
 use milena_embedded::{Cluster, ClusterError, EphemeralDisk, Milena};
 use types::{NodeId, Offset};
 

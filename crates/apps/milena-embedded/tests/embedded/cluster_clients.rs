@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::admin::{
+use milena_client::admin::{
     Admin, ElectionType, GroupsFilter, OffsetSpec, OffsetToCommit, ReplicaFilter, TopicDescription,
     TransactionsFilter,
 };
-use client::consumer::IsolationLevel;
-use client::producer::{Producer, ProducerConfig, ProducerRecord};
-use client::{ClientConfig, NetworkClient};
+use milena_client::consumer::IsolationLevel;
+use milena_client::producer::{Producer, ProducerConfig, ProducerRecord};
+use milena_client::{ClientConfig, NetworkClient};
 use milena_embedded::{Api, Cluster, Milena};
 use tokio::time::timeout;
 use types::{NodeId, Offset, PartitionIndex, TopicPartition};

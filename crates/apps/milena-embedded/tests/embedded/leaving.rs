@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::consumer::{Callback, Consumer, RebalanceListener};
+use milena_client::consumer::{Callback, Consumer, RebalanceListener};
 use milena_embedded::Milena;
 use tokio::sync::mpsc;
 use tokio::time::timeout;

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use client::ClientError;
-use client::admin::{Effect, NewTopic};
-use client::consumer::{Callback, Consumer, ConsumerConfig, GroupProtocol, OffsetReset, RebalanceListener};
+use milena_client::ClientError;
+use milena_client::admin::{Effect, NewTopic};
+use milena_client::consumer::{
+    Callback, Consumer, ConsumerConfig, GroupProtocol, OffsetReset, RebalanceListener,
+};
 use milena_embedded::{Api, ErrorCode, Milena, RebalanceError};
 use types::{Mutex, Offset, TopicPartition};
 
@@ -117,7 +119,7 @@ async fn a_rule_is_of_one_client_and_may_be_lifted() {
     assert_eq!(other.strikes(), 0);
     let all = node.on(Api::Metadata).always().lose_request();
     all.lift();
-    eager(&node, "observer").refresh(&[], client::AutoCreate::Forbidden).await.expect("answered");
+    eager(&node, "observer").refresh(&[], milena_client::AutoCreate::Forbidden).await.expect("answered");
     assert_eq!(all.strikes(), 0);
 }
 

@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, NewTopic, ResourceType};
-use client::consumer::{Consumer, ConsumerRecord};
-use client::producer::{Producer, ProducerRecord};
-use client::serialization::Plain;
-use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareRecord};
+use milena_client::admin::{
+    Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, NewTopic, ResourceType,
+};
+use milena_client::consumer::{Consumer, ConsumerRecord};
+use milena_client::producer::{Producer, ProducerRecord};
+use milena_client::serialization::Plain;
+use milena_client::share_consumer::{AcknowledgeType, ShareConsumer, ShareRecord};
 use milena_embedded::{Builder, Milena};
 use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use client::ClientError;
-use client::consumer::{Consumer, ConsumerConfig, OffsetAndMetadata, Offsets};
+use milena_client::ClientError;
+use milena_client::consumer::{Consumer, ConsumerConfig, OffsetAndMetadata, Offsets};
 use milena_embedded::{Api, Milena};
 use tokio::runtime::Handle;
 use tokio::time::timeout;

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::admin::{Effect, FeatureDirection, FeatureUpdate};
-use client::consumer::{
+use milena_client::admin::{Effect, FeatureDirection, FeatureUpdate};
+use milena_client::consumer::{
     Consumer, ConsumerConfig, ConsumerGroupMetadata, GroupProtocol, IsolationLevel, OffsetAndMetadata,
     OffsetReset, Offsets,
 };
-use client::producer::{Producer, ProducerConfig, ProducerRecord, TransactionError, TransactionalProducer};
+use milena_client::producer::{
+    Producer, ProducerConfig, ProducerRecord, TransactionError, TransactionalProducer,
+};
 use milena_embedded::{Api, Milena};
 use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::admin::OffsetToCommit;
-use client::consumer::{Consumer, ConsumerConfig};
-use client::producer::{Producer, ProducerConfig};
+use milena_client::admin::OffsetToCommit;
+use milena_client::consumer::{Consumer, ConsumerConfig};
+use milena_client::producer::{Producer, ProducerConfig};
 use milena_embedded::{Api, ErrorCode, Milena};
 use types::{Offset, TopicPartition};
 
