@@ -1,4 +1,4 @@
-"""Programs of earlier releases, unchanged, that are built with the libraries of this checkout.
+"""The programs that the manual of a release shows, unchanged, built with the libraries of this checkout.
 
 The sources come from the history of this repository. Only the manifest says something new: where the libraries are. That is
 either the path of their package, wherever it is in the checkout, or the checkout as a git repository, where cargo finds the
@@ -12,32 +12,26 @@ import pathlib
 import re
 import shutil
 import tarfile
-import tomllib
 
 from harness import processes
 from harness.nodes import brokers, kafka
 
-# The commits that were released.
-COMMITS = ["53bd3a0", "71c85848", "7240ed5a", "dd95feba", "b47cef9f"]
+# The releases whose documented programs, commands and settings must keep working.
+COMMITS = ["b47cef9f"]
 WAYS = ["path", "git"]
-# The packages that the manual has named.
-LIBRARIES = ["client", "embedded", "milena-client", "milena-embedded", "milena-streams", "redis-connectors", "registry-client"]
-# What programs may depend on: the libraries, and the packages that released examples also use.
-PACKAGES = [*LIBRARIES, "connector", "io", "record", "types"]
+# The packages that the manual and its examples use.
+PACKAGES = ["connector", "milena-client", "milena-embedded", "milena-streams", "redis-connectors", "registry-client"]
 FEATURES = {"milena-streams": ["registry"]}
-# What the examples need of other people's libraries, besides those of the client program.
+# The third-party libraries that the examples use.
 FOREIGN = [
+    'serde = { version = "1", features = ["derive"] }',
+    'serde_json = "1"',
     'tempfile = "3"',
-    'tokio = { version = "1", features = ["signal", "time"] }',
+    'tokio = { version = "1", features = ["macros", "rt-multi-thread", "signal", "time"] }',
     'tracing-subscriber = { version = "0.3", default-features = false, features = ["fmt", "ansi"] }',
 ]
-# The client program of the conformance suites, as it was released.
-PROGRAM = "conformance/clients/milena"
 # Which files of a release are programs of users, besides the blocks of its documents.
-EXAMPLES = re.compile(
-    r"(?P<folder>.*/(?P<library>(milena-)?(client|embedded)|milena-streams|registry-client|redis)/examples)"
-    r"/(?P<name>\w+)(/main)?\.rs"
-)
+EXAMPLES = re.compile(r"(?P<folder>.*/(?P<library>milena-client|registry-client|redis)/examples)/(?P<name>\w+)\.rs")
 # A program in a document, or some items of one.
 BLOCK = re.compile(r"^```rust( no_run)?\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 # In cargo's directory, so that `cargo clean` removes it. The profile keeps it small.
@@ -69,7 +63,7 @@ class Programs:
 
     def build(self) -> None:
         """Builds all programs."""
-        command = ["cargo", "build", "--quiet", "--bins", "--examples", "--manifest-path", str(self.write())]
+        command = ["cargo", "build", "--quiet", "--examples", "--manifest-path", str(self.write())]
         environment = {**os.environ, **PROFILE}
         processes.run([*command, "--target-dir", str(PLACE / "build")], seconds=SECONDS_TO_BUILD, environment=environment)
 
@@ -78,7 +72,7 @@ class Programs:
         shutil.rmtree(self.tree, ignore_errors=True)
         paths = git("ls-tree", "-r", "--name-only", self.commit).decode().splitlines()
         examples = [found for path in paths if (found := EXAMPLES.fullmatch(path))]
-        archive = git("archive", self.commit, PROGRAM, "docs", *{found["folder"] for found in examples})
+        archive = git("archive", self.commit, "docs", *{found["folder"] for found in examples})
         with tarfile.open(fileobj=io.BytesIO(archive)) as sources:
             sources.extractall(self.tree, filter="data")
         # The files have the time of their commit, at which Cargo would take the build of another release as current.
@@ -87,8 +81,8 @@ class Programs:
         self.examples = {f"{found['library']}-{found['name']}": self.tree / found[0] for found in examples}
         self.add_pages()
         self.add_callers()
-        manifest = self.tree / PROGRAM / "Cargo.toml"
-        manifest.write_text(self.manifest(manifest.read_text()))
+        manifest = self.tree / "Cargo.toml"
+        manifest.write_text(self.manifest())
         # The versions of other libraries that this checkout uses; those of its own packages are found anew.
         shutil.copy(brokers.ROOT / "Cargo.lock", manifest.parent)
         return manifest
@@ -111,29 +105,21 @@ class Programs:
 
     def add_callers(self) -> None:
         """Some examples expect servers at fixed ports: other programs call them with the addresses of a node."""
-        if bills := self.examples.get("milena-client-bills"):
-            # Later releases have the example `orders` under another name.
-            if orders := self.examples.get("milena-client-typed_orders"):
-                shutil.copy(orders, bills.with_name("orders.rs"))
-            self.add_caller("page", bills)
-        if orders := self.examples.get("registry-client-schema_orders"):
-            self.add_caller("schema_page", orders)
+        bills = self.examples["milena-client-bills"]
+        shutil.copy(self.examples["milena-client-typed_orders"], bills.with_name("orders.rs"))
+        self.add_caller("page", bills)
+        self.add_caller("schema_page", self.examples["registry-client-schema_orders"])
 
     def add_caller(self, name: str, beside: pathlib.Path) -> None:
         self.examples[name] = beside.with_stem(name)
         shutil.copy(kafka.HERE / f"released/{name}.rs", self.examples[name])
 
-    def manifest(self, released: str) -> str:
-        """The released manifest of the client program with the packages of this checkout, and with the examples."""
-        # `cargo add` writes the version of the release, which this checkout has to satisfy.
-        version = tomllib.loads(text(self.commit, "Cargo.toml"))["workspace"]["package"]["version"]
-        where = {
-            name: f'{name} = {{ {place}, version = "{version}", features = {json.dumps(FEATURES.get(name, []))} }}'
-            for name, place in self.places().items()
-        }
-        inherited = re.sub(r'^([\w-]+) = \{ path = "[^"]*" \}$', lambda found: where[found[1]], released, flags=re.MULTILINE)
-        others = [where[name] for name in PACKAGES if where[name] not in inherited]
-        lines = [inherited, "[dev-dependencies]", *others, *FOREIGN]
+    def manifest(self) -> str:
+        """A manifest for the examples, with the packages of this checkout."""
+        ours = [
+            f"{name} = {{ {place}, features = {json.dumps(FEATURES.get(name, []))} }}" for name, place in self.places().items()
+        ]
+        lines = ["[workspace]", "[package]", 'name = "released"', 'edition = "2024"', "[dependencies]", *ours, *FOREIGN]
         for name, source in self.examples.items():
             lines += ["[[example]]", f'name = "{name}"', f"path = {json.dumps(str(source))}"]
         return "\n".join(lines) + "\n"
@@ -147,11 +133,6 @@ class Programs:
         packages = json.loads(processes.run(command))["packages"]
         directories = {each["name"]: json.dumps(str(pathlib.Path(each["manifest_path"]).parent)) for each in packages}
         return {name: f"path = {directories[name]}" for name in PACKAGES}
-
-    @property
-    def program(self) -> str:
-        """The client program; the next build of another release replaces it."""
-        return str(PLACE / "build/debug/milena-program")
 
     def run(self, example: str, *arguments: object, seconds: float = 120) -> str:
         """What an example prints."""

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 
 use client::ClientError;
 use client::admin::{
-    Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, Fenced, NewTopic, OffsetSpec,
+    Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, FencedBrokers, NewTopic, OffsetSpec,
     OffsetToCommit, Outcomes, ResourceType,
 };
 use serde_json::{Map, Value, json};
@@ -65,7 +65,7 @@ impl Step<'_> {
                 let changes =
                     set.map(|(name, value)| ConfigChange { name, operation: ConfigOperation::Set(value) });
                 let changes = BTreeMap::from([(self.resource(), changes.collect())]);
-                done(admin.alter_configs(&changes, self.effect()).await?)
+                done(admin.incremental_alter_configs(&changes, self.effect()).await?)
             }
             "describe_config" => {
                 let entries = only(admin.describe_configs(&[self.resource()]).await?)?;
@@ -114,7 +114,7 @@ impl Step<'_> {
                 done(admin.delete_group_offsets(self.text("group"), &places).await?)
             }
             "cluster" => {
-                let cluster = admin.describe_cluster(Fenced::Excluded).await?;
+                let cluster = admin.describe_cluster(FencedBrokers::Excluded).await?;
                 let brokers: Vec<_> =
                     cluster.nodes.iter().map(|node| json!([node.id.0, node.port])).collect();
                 let controller = cluster.controller.map(|node| node.0);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use client::ClientError;
 use client::admin::{
     ElectionType, FeatureDirection, FeatureUpdate, QuorumReplica, QuotaEntity, QuotaFilter, QuotaMatch,
-    ResourceType, Whose,
+    ReplicaFilter, ResourceType,
 };
 use serde_json::{Value, json};
 use types::{NodeId, TopicPartition};
@@ -116,8 +116,8 @@ pub async fn answer(step: &Step<'_>) -> Result<Value, ClientError> {
         "log_dirs" => {
             let node = NodeId(step.number("node") as i32);
             let place = [step.place()];
-            let directories = admin.describe_log_dirs(node, Whose::Of(&place)).await?;
-            let all = admin.describe_log_dirs(node, Whose::Everyones).await?;
+            let directories = admin.describe_log_dirs(node, ReplicaFilter::Of(&place)).await?;
+            let all = admin.describe_log_dirs(node, ReplicaFilter::Everyones).await?;
             let holds =
                 |partitions: &[(TopicPartition, _)]| partitions.iter().any(|(held, _)| *held == place[0]);
             let told = directories.iter().zip(&all).map(|(directory, whole)| {

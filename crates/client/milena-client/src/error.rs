@@ -347,12 +347,6 @@ impl ClientError {
         self
     }
 
-    /// The earlier name of [`Self::with_missing_operation`].
-    #[must_use]
-    pub fn lacking(self, right: &'static str) -> Self {
-        self.with_missing_operation(right)
-    }
-
     /// The error code of the broker's response; `None` if the error has another cause. A refused login has
     /// SASL_AUTHENTICATION_FAILED.
     pub fn code(&self) -> Option<ErrorCode> {

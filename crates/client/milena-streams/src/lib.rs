@@ -55,14 +55,14 @@ pub use topology::{
     AnyStore, BigEndian, BoxError, BuildError, Builder, Calls, Codec, CodecError, Cogrouped, Context,
     CustomWindows, Data, Description, Diff, Difference, DropReason, Finding, FindingKind, FixedKey,
     ForeignKeyJoin, GlobalStoreDescription, GlobalTable, Grouped, GroupedTable, Halt, Header, Headers,
-    Hopping, Impact, InternalTopic, Item, JoinGrace, JoinWindow, Json, JsonWithNulls, KeyChanged, KeyKept,
-    KeyValueStore, KeyValueView, Mistake, NodeDescription, Nullable, OffsetReset, OnError, Origin, Outline,
-    OutlineError, Part, Partitioned, Place, Processor, ProcessorContext, Raw, Record, Rekeyed, Repartition,
-    Rows, Schedule, Session, SessionCodec, SessionStore, Sessions, Sliding, SourceTopic, Stage, StateError,
-    Store, Stream, StreamJoin, Subtopology, Table, TaskError, TestDriver, TestOptions, Text, Timer,
-    Timestamped, Topic, Topology, Tumbling, Unlimited, Until, Validity, Version, VersionedStore,
-    VersionedView, Void, WindowCodec, WindowKey, WindowRows, WindowStore, WindowView, Windowed,
-    WindowedCogroup, WindowedGroup, Windows,
+    Hopping, Impact, InternalTopic, Item, JoinGrace, JoinWindow, Json, KeyChanged, KeyKept, KeyValueStore,
+    KeyValueView, Mistake, NodeDescription, Nullable, OffsetReset, OnError, Origin, Outline, OutlineError,
+    Part, Partitioned, Place, Processor, ProcessorContext, Raw, Record, Rekeyed, Repartition, Rows, Schedule,
+    Session, SessionCodec, SessionStore, Sessions, Sliding, SourceTopic, Stage, StateError, Store, Stream,
+    StreamJoin, Subtopology, Table, TaskError, TestDriver, TestOptions, Text, Timer, Timestamped, Topic,
+    Topology, Tumbling, Unlimited, Until, Validity, Version, VersionedStore, VersionedView, Void,
+    WindowCodec, WindowKey, WindowRows, WindowStore, WindowView, Windowed, WindowedCogroup, WindowedGroup,
+    Windows,
 };
 
 /// Codecs for Avro, Protobuf and JSON Schema with a schema registry. They need the feature `registry`.

@@ -45,9 +45,7 @@ mod windowed_store;
 pub use aggregate::{Cogrouped, Grouped, GroupedTable};
 pub use builder::Builder;
 pub use calls::Calls;
-pub use codec::{
-    BigEndian, Codec, CodecError, Data, Item, Json, JsonWithNulls, Nullable, Part, Place, Raw, Text, Void,
-};
+pub use codec::{BigEndian, Codec, CodecError, Data, Item, Json, Nullable, Part, Place, Raw, Text, Void};
 pub use engine::{Context, DropReason, Origin, Schedule, Timer};
 pub use error::{BoxError, BuildError, Halt, Mistake, OnError, Stage, StateError, TaskError};
 pub use global::GlobalTable;

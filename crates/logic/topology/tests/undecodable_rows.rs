@@ -8,11 +8,24 @@ const SPAN: Duration = Duration::from_millis(10);
 
 type Program = fn(&Builder, Stream<i32, f64>);
 
+/// Writes null for an infinite float, and cannot read that back.
+struct Lossy;
+
+impl Codec<f64> for Lossy {
+    fn encode(&self, value: &f64, out: &mut Vec<u8>, _: &mut Place<'_>) -> Result<(), CodecError> {
+        serde_json::to_writer(out, value).map_err(CodecError::invalid)
+    }
+
+    fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<f64, CodecError> {
+        Json.decode(bytes, place)
+    }
+}
+
 /// The key 1 gets the bad row.
 fn play(program: Program, policy: OnError) -> Result<TestDriver, BoxError> {
     let app = Builder::new("app");
     app.on_decoding_error(OnError::Skip).on_undecodable_row(policy);
-    program(&app, app.stream(Topic::with_codecs("in", BigEndian, JsonWithNulls)));
+    program(&app, app.stream(Topic::with_codecs("in", BigEndian, Lossy)));
     let mut driver = TestDriver::new(&app.build()?);
     for (key, text, time) in [(1, r#""Infinity""#, 1), (2, "2", 2), (1, "3", 50), (2, "4", 99)] {
         driver.send_at("in", key, text.to_owned(), time)?;

@@ -98,10 +98,6 @@ pub use topics::{
 pub use transactions::{TransactionDescription, TransactionListing, TransactionsFilter};
 pub use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 
-// Earlier names, which remain valid.
-#[doc(no_inline)]
-pub use self::{FencedBrokers as Fenced, ReplicaFilter as Whose};
-
 /// The result for each item of a call.
 ///
 /// Example: [`Admin::create_topics`].
@@ -155,12 +151,6 @@ impl Admin {
     #[must_use]
     pub fn excluding_brokers(&self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
         Self { excluded: Arc::new(brokers.into_iter().collect()), ..self.clone() }
-    }
-
-    /// The earlier name of [`Admin::excluding_brokers`].
-    #[must_use]
-    pub fn leaving_out(&self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
-        self.excluding_brokers(nodes)
     }
 
     /// The network client that sends the requests.

@@ -98,11 +98,6 @@ impl ConfigKey {
         }
     }
 
-    /// The earlier name of [`Self::supports`].
-    pub fn serves(&self, kind: ClientKind, value: &str) -> bool {
-        self.supports(kind, value)
-    }
-
     fn of_row(row: &'static str) -> Self {
         let columns: Vec<&str> = row.split('\t').collect();
         let [name, value_type, producer, consumer, admin, support, why] = columns[..] else {

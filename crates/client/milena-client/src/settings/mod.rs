@@ -28,9 +28,6 @@ pub use client::without_protocol;
 pub use consumer::iso_duration;
 pub use key::{ClientKind, ConfigKey, Support};
 
-/// The earlier name of [`ConfigKey`].
-pub type ClientKey = ConfigKey;
-
 /// A setting that cannot be used.
 ///
 /// Example: [`settings`](crate::settings).

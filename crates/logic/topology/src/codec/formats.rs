@@ -105,20 +105,6 @@ impl<T: Serialize + DeserializeOwned> Codec<T> for Json {
     }
 }
 
-/// As [`Json`], but it writes null for a float that is not finite, as `serde_json` does. Only an `Option` can read that again.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct JsonWithNulls;
-
-impl<T: Serialize + DeserializeOwned> Codec<T> for JsonWithNulls {
-    fn encode(&self, value: &T, out: &mut Vec<u8>, _: &mut Place<'_>) -> Result<(), CodecError> {
-        serde_json::to_writer(out, value).map_err(CodecError::invalid)
-    }
-
-    fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<T, CodecError> {
-        Json.decode(bytes, place)
-    }
-}
-
 /// Writes null, and refuses to read anything else (KIP-527).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Void;

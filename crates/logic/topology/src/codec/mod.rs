@@ -12,7 +12,7 @@ pub use data::{Data, Item};
 pub(crate) use data::{default_codec, non_null};
 pub(crate) use erased::{AnyCodec, Formats};
 pub(crate) use fields::{Fields, put_sized};
-pub use formats::{BigEndian, Json, JsonWithNulls, Nullable, Raw, Text, Void};
+pub use formats::{BigEndian, Json, Nullable, Raw, Text, Void};
 
 use crate::error::BoxError;
 use crate::record::Headers;

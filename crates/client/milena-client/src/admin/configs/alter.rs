@@ -79,19 +79,6 @@ impl Admin {
         each(concurrently(altered).await)
     }
 
-    /// The earlier name of [`Admin::incremental_alter_configs`].
-    ///
-    /// # Errors
-    /// See there.
-    #[io::boxed]
-    pub async fn alter_configs(
-        &self,
-        changes: &BTreeMap<ConfigResource, Vec<ConfigChange>>,
-        effect: Effect,
-    ) -> Result<Outcomes<ConfigResource, ()>, ClientError> {
-        self.incremental_alter_configs(changes, effect).await
-    }
-
     #[io::boxed]
     async fn alter_config(
         &self,

@@ -189,19 +189,6 @@ impl Admin {
         });
         Ok(values.collect())
     }
-
-    /// The earlier name of [`Admin::topic_config_values`].
-    ///
-    /// # Errors
-    /// See there.
-    #[io::boxed]
-    pub async fn topic_values(
-        &self,
-        topics: &[String],
-        key: &str,
-    ) -> Result<BTreeMap<String, String>, ClientError> {
-        self.topic_config_values(topics, key).await
-    }
 }
 
 impl From<DescribeConfigsResourceResult> for ConfigEntry {

@@ -84,15 +84,6 @@ impl Admin {
         Ok(groups.into_values().collect())
     }
 
-    /// The earlier name of [`Admin::list_groups_matching`].
-    ///
-    /// # Errors
-    /// See there.
-    #[io::boxed]
-    pub async fn list_groups_that(&self, filter: &GroupsFilter) -> Result<Vec<GroupListing>, ClientError> {
-        self.list_groups_matching(filter).await
-    }
-
     /// Lists the same groups as [`Admin::list_groups_matching`], by the broker that coordinates them. All brokers
     /// are asked at the same time.
     ///
