@@ -3,8 +3,6 @@
 #
 # Replace the image by the name under which you have pushed it. A new image replaces one pod at a time, each when the one before has
 # caught up. The number of nodes cannot change.
-#
-# This file is for new clusters. For one with the StatefulSet kafka-broker, see kubernetes-upgrade.yaml.
 apiVersion: v1
 kind: Service
 metadata:

@@ -91,8 +91,8 @@ def run(world):
         equal(re.findall(r"\b(?:lookup|rand[A-Z]\w+|gen[A-Z]\w+|uuidv4|now|Release\.Revision)\b", templates), [], "what changes")
     with case("the chart has the version of the program"):
         equal(set(re.findall(r'image: "(.*)"', rendered({}))), {IMAGE}, "the images")
-        for name in ("kubernetes.yaml", "kubernetes-upgrade.yaml"):
-            equal(re.findall(r"image: (.*)", (CHART.parent.parent / name).read_text()), [IMAGE], f"the image of {name}")
+        manifest = (CHART.parent.parent / "kubernetes.yaml").read_text()
+        equal(re.findall(r"image: (.*)", manifest), [IMAGE], "the image of kubernetes.yaml")
     with case("mistakes in the values are errors that name them"):
         for values, named in MISTAKES:
             done = helm("template events", values)

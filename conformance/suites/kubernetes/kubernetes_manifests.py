@@ -2,13 +2,16 @@
 
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
-from harness.kubernetes import examples, images, load
+from harness.kubernetes import images, load
 from harness.kubernetes.releases import IMAGE, kubernetes, namespace
 from harness.nodes import brokers, earlier
 
 MILENA_ONLY = "tests Milena's manifests"
-# Its pause is for two caches of names. Here, only Java has one.
-JOB = "packaging/kubernetes-upgrade.yaml"
+# The upgrade notes refer to this Job, and to these steps in the manual of its release.
+JOB = "b47cef9f:packaging/kubernetes-upgrade.yaml"
+PREPARATION = """kubectl label statefulset kafka kafka-broker app=kafka --overwrite
+kubectl patch statefulset kafka kafka-broker --patch '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'
+"""
 RELEASE, BOOTSTRAP = "dd95feba", "kafka:9092"
 
 
@@ -39,7 +42,7 @@ def of_today(plane):
 
 
 def released(plane):
-    """the manifest and the program of the last release: the steps of the page upgrade its nodes in turn, and take them back"""
+    """the manifest and the program of dd95feba: the documented steps upgrade its nodes in turn, and take them back"""
     old = f"milena:{RELEASE}"
     images.unpack(plane.scratch, old, earlier.binary(RELEASE))
     manifest = processes.run(["git", "-C", brokers.ROOT, "show", f"{RELEASE}:packaging/kubernetes.yaml"])
@@ -48,7 +51,8 @@ def released(plane):
         plane.run("kubectl apply --filename -", manifest.replace(b"milena:0.1.0", old.encode()))
         plane.run("kubectl rollout status statefulset kafka kafka-broker")
         create_topics(plane)
-        plane.run(f"sed s/=60s/=35s/ {JOB} >job.yaml")
+        # Its pause is for two caches of names. Here, only Java has one.
+        job = processes.run(["git", "-C", brokers.ROOT, "show", JOB]).replace(b"=60s", b"=35s")
         claims = [claim["metadata"]["uid"] for claim in plane.get("pvc")["items"]]
         with load.load(plane, BOOTSTRAP):
             true(
@@ -56,8 +60,12 @@ def released(plane):
                 "today's file is refused",
             )
             equal(running(plane), [old] * 3, "the images")
+            for command in PREPARATION.splitlines():
+                plane.run(command)
             for image in (IMAGE, old):
-                examples.follow("kubernetes-earlier", plane, {f"={IMAGE}": f"={image}", JOB: "job.yaml"})
+                plane.run(f"kubectl set image statefulset kafka kafka-broker milena={image}")
+                plane.run("kubectl replace --force --filename -", job.replace(b"milena:0.1.1", IMAGE.encode()))
+                plane.run("kubectl wait job/kafka-upgrade --for condition=Complete --timeout 30m")
                 equal(running(plane), [image] * 3, "the images")
         equal([claim["metadata"]["uid"] for claim in plane.get("pvc")["items"]], claims, "the claims")
         guaranteed(load.fewest_in_sync(plane.volume("kafka-0")) >= 2, True, "never below min.insync.replicas")

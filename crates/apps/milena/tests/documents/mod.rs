@@ -71,7 +71,6 @@ const LANGUAGES_PAGE: &str = "docs/testing.md";
 
 /// The files of the conformance suites that run the examples.
 const EXAMPLES_SUITES: &[&str] = &[
-    "conformance/suites/kubernetes/kubernetes_manifests.py",
     "conformance/suites/kubernetes/kubernetes_page.py",
     "conformance/suites/connect/changes/mysql/page.py",
     "conformance/suites/connect/connect_pages.py",
