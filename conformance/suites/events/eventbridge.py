@@ -18,4 +18,3 @@ def run(world: Any) -> None:
             for part in (rules, destinations, settings, archives, protocol):
                 part.play(node, worker, aws)
         secured.play(world)
-        settings.lenient(world)

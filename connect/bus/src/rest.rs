@@ -176,8 +176,7 @@ impl Call {
     }
 
     fn events(&self) -> Outcome<Vec<Message>> {
-        let messages = messages_of(&self.headers, &self.body).map_err(Error::Invalid)?;
-        Ok(messages.into_iter().map(|message| self.session.as_published(message)).collect())
+        messages_of(&self.headers, &self.body).map_err(Error::Invalid)
     }
 
     fn rule(&self) -> Outcome<Rule> {

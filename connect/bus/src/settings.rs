@@ -31,8 +31,6 @@ pub struct BusSettings {
     pub(crate) delays_ms: Delays,
     pub(crate) rights_interval: Duration,
     pub(crate) account: Account,
-    pub(crate) is_aws_strict: bool,
-    pub(crate) has_typed_attributes: bool,
     pub(crate) registry: Option<RegistryClient>,
     /// For a worker whose settings name no registry.
     pub(crate) finder: Option<Arc<RegistryFinder>>,
@@ -57,13 +55,10 @@ impl BusSettings {
             .ok_or_else(|| Problems::of(DELAYS, "needs five ascending numbers from 1 to 86400000"))?;
         check_tls_keys(&settings.family(""), PREFIX)?;
         let of_tls = |reason: String| Problems::of("milena.bus.ssl.*", reason);
-        let is_on = |key: &str| own.get(key).is_none_or(|value| value != "false");
         let read = Self {
             reach: Reach::Public(ranges.leak()),
             connections: Connections::of_process(),
             rates: Rates::default(),
-            is_aws_strict: is_on("aws.strict"),
-            has_typed_attributes: is_on("typed.attributes"),
             delays_ms,
             rights_interval: Duration::from_millis(settings.get("milena.bus.rights.interval.ms")?),
             account: Account {

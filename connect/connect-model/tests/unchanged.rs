@@ -284,7 +284,7 @@ fn a_payload_is_expanded_only_if_it_keeps_its_values() {
 }
 
 #[test]
-fn a_setting_lets_an_expansion_round_no_number_or_all() {
+fn a_setting_lets_an_expansion_round_only_fractions() {
     let expand = |rounding: &str, payload: &str| {
         let mut apply =
             transform(&format!("EventRouter table.expand.json.payload=true milena.rounding={rounding}"));
@@ -293,7 +293,7 @@ fn a_setting_lets_an_expansion_round_no_number_or_all() {
     assert_eq!(expand("none", "[0.10]"), Value::Array(vec![0.1.into()]));
     assert_eq!(expand("none", "[0.10000000000000001]"), "[0.10000000000000001]".into());
     assert_eq!(expand("approximate", "[0.10000000000000001]"), Value::Array(vec![0.1.into()]));
-    assert_eq!(expand("all", "[100000000000000000001]"), Value::Array(vec![1e20.into()]));
+    assert_eq!(expand("approximate", "[100000000000000000001]"), "[100000000000000000001]".into());
 }
 
 #[test]

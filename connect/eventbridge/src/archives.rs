@@ -23,7 +23,7 @@ pub(crate) const UPDATE: &[Member] = &[NAME, DESCRIPTION, DAYS, ("EventPattern",
 
 pub(crate) async fn create(call: &Call) -> Answer {
     let archives = Objects::read(call, ARCHIVE).await?;
-    let days = call.input[DAYS.0].as_i64().or(call.session.is_aws_strict().then_some(0));
+    let days = call.input[DAYS.0].as_i64().or(Some(0));
     save(call, &archives, &archives.created().await?, days).await
 }
 

@@ -30,7 +30,7 @@ pub(crate) async fn put(call: &Call) -> Answer {
     pattern
         .or(schedule)
         .ok_or_else(|| Failure::invalid("a rule needs EventPattern or ScheduleExpression"))?;
-    if call.session.is_aws_strict() && schedule.is_some_and(|text| text.contains("rate") && !is_rate(text)) {
+    if schedule.is_some_and(|text| text.contains("rate") && !is_rate(text)) {
         return Err(Failure::invalid(
             "ScheduleExpression is not valid: a rate is 1 minute, hour or day, or several minutes, hours or days",
         ));

@@ -97,7 +97,7 @@ fn assign(call: &Call, services: &Services<'_>, given: &Value, target: &mut Targ
         return Err(Error::invalid("it can have only one of Input, InputPath and InputTransformer"));
     }
     (target.topic, target.mode, target.variables, target.max_wait_ms) = Default::default();
-    target.empty_if_missing = target.template.is_some() && call.session.is_aws_strict();
+    target.empty_if_missing = target.template.is_some();
     target.dead_letter_topic = match given["DeadLetterConfig"].filled("Arn").map(queue) {
         Some(None) => return Err(Error::invalid("DeadLetterConfig.Arn is no SQS queue")),
         name => name.flatten().map(Into::into),
@@ -118,7 +118,7 @@ fn assign(call: &Call, services: &Services<'_>, given: &Value, target: &mut Targ
     let topic = match Vec::from_iter(arn.splitn(6, ':'))[..] {
         ["arn", _, "events", _, _, resource] if resource.starts_with("api-destination/") => {
             let webhook = target.webhook.get_or_insert_default();
-            if call.session.is_aws_strict() && !given["HttpParameters"].pairs("HeaderParameters").is_empty() {
+            if !given["HttpParameters"].pairs("HeaderParameters").is_empty() {
                 webhook.encode_headers.get_or_insert(false);
             }
             webhook.max_attempts = policy["MaximumRetryAttempts"].as_u64().map(|retries| retries as u32 + 1);

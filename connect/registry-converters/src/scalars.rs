@@ -83,7 +83,6 @@ pub(crate) fn is_changed(
     rounding: Rounding,
 ) -> bool {
     match (value, registered.kind()) {
-        _ if rounding == Rounding::All => false,
         (Value::Float32(_), _) | (Value::Float64(_), Type::Float64) | (Value::Bytes(_), Type::Bytes) => false,
         (Value::Bytes(_), _) => true,
         (&Value::Float64(double), Type::Float32) => {

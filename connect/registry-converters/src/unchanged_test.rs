@@ -113,7 +113,6 @@ fn a_setting_lets_a_registered_schema_round() {
             (Rounding::Approximate, Value::Float64(0.500_000_000_001), Some(0.5)),
             (Rounding::Approximate, Value::Float64(1e300), None),
             (Rounding::Approximate, Value::Int32(16_777_217), None),
-            (Rounding::All, Value::Int32(16_777_217), Some(16_777_216.0)),
         ] {
             let rules = Rules { rounding, ..rules(language) };
             let read = round_trip(rules, &value.kind().unwrap().into(), &Type::Float32.into(), &[value]);

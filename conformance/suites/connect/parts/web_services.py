@@ -90,7 +90,6 @@ def sink(node: Node, rest: Rest, service: Service) -> None:
         "topics": "events",
         "http.api.url": service.url + "/${topic}",
         "batch.max.size": "10",
-        "milena.idempotency.key": "position",
         "errors.retry.delay.max.ms": "200",
     }
     config |= {"errors.tolerance": "all", "errors.deadletterqueue.topic.name": "dead", "tasks.max": "2"}
@@ -101,7 +100,8 @@ def sink(node: Node, rest: Rest, service: Service) -> None:
         kcat.produce(node, "events", [b"a", b"bad", b"b"], "-p", 0)
         rest.create(plain.connector("hook", "HttpSink", config))
         rest.wait_until("hook", lambda: len(service.taken) >= 2, "the requests")
-        equal(service.taken, [("/events", "events-0-0", "a"), ("/events", "events-0-2", "b")], "the requests")
+        taken = [(path, key[: len("events-0-0-")], body) for path, key, body in service.taken]
+        equal(taken, [("/events", "events-0-0-", "a"), ("/events", "events-0-2-", "b")], "the requests")
         equal(plain.values(node, "dead", 1), ["bad"], "the dead letters")
 
     with case("while the service is down, the status names it, and a rebalance loses no waiting record"):

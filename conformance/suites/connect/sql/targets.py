@@ -106,20 +106,16 @@ def fee(id: int, number: int, scale: int) -> tuple[int, dict[str, Any]]:
 
 def digits(site: Site, database: Database) -> None:
     amounts = lambda: [float(each) for each in database.sql("select amount from fees order by id")]
-    with site.sink(database, "fees", CREATE | {"auto.evolve": "true", "milena.rounding": "all"}) as pipe:
-        with case("a column that may round gives a warning"):
-            pipe.deliver(fee(1, 125, 2), fee(2, 49, 4))
-            site.tells(pipe.name, "rounds values")
-
+    with site.sink(database, "fees", CREATE | {"auto.evolve": "true", "milena.rounding": "approximate"}) as pipe:
         with case("a decimal with more digits widens its column, or is refused until that is done"):
-            pipe.restart({"milena.rounding": "approximate"})
+            pipe.deliver(fee(1, 125, 2))
             pipe.send(fee(3, 49, 4))
             if database.name != "postgres":
                 pipe.fails("amount. of fees would round")
                 database.sql("alter table fees modify amount decimal(10, 4)")
                 pipe.restart()
             pipe.deliver()
-            equal(amounts(), [1.25, 0, 0.0049], "the amounts")
+            equal(amounts(), [1.25, 0.0049], "the amounts")
 
         with case("a running sink notices a column that is narrowed"):
             pipe.restart({"auto.evolve": "false"})

@@ -1,4 +1,4 @@
-"""The usual settings of targets have their effects, and those of the worker keep its differences from AWS."""
+"""The usual settings of targets have their effects."""
 
 from typing import Any
 
@@ -8,7 +8,7 @@ from harness.nodes.brokers import Node
 from harness.rules import buses
 from harness.rules.topics import Topics
 from harness.rules.webhooks import Listener
-from suites.events.aws.clients import ARN, QUEUE, connect, destination, entry, has, publish, received, route
+from suites.events.aws.clients import QUEUE, destination, entry, has, publish, route
 
 TRACE = "Root=1-00000001-000000000000000000000001;Sampled=1"
 TEMPLATE = {"InputPathsMap": {"note": "$.detail.note"}, "InputTemplate": '{"note": <note>}'}
@@ -36,18 +36,3 @@ def play(node: Node, worker: Worker, aws: Any) -> None:
             has(dict(letter.headers), RULE_ARN=rule, TARGET_ARN=arn, ERROR_CODE="ERROR_FROM_TARGET", RETRY_ATTEMPTS="0")
             publish(aws, entry("users", user="bob", tag='"v 7"') | {"TraceHeader": TRACE})
             has(hook.await_accepted(1)[0].headers, **{"if-match": '"v 7"', "x-amzn-trace-id": TRACE})
-
-
-def lenient(world: Any) -> None:
-    settings = {"milena.bus.aws.strict": "false", "milena.bus.typed.attributes": "false"}
-    with case("settings keep rates in seconds, null, the days of the topic, and attributes as strings"):
-        with world.Node() as node, buses.worker(node, settings) as worker:
-            aws = connect(worker)
-            aws.put_rule(Name="tick", ScheduleExpression="rate(2 seconds)", State="DISABLED")
-            aws.create_archive(ArchiveName="all", EventSourceArn=ARN + "event-bus/default")
-            has(aws.describe_archive(ArchiveName="all"), RetentionDays=7)
-            route(aws, "shop", QUEUE + "out", InputTransformer=TEMPLATE)
-            bus = buses.Bus(worker.rest, "default")
-            bus.put_rule("typed", {"topic": "out", "input_path": "$.priority"})
-            bus.publish(buses.event(1, priority=5))
-            equal(received(node, "out", 2), [{"note": None}, "5"], "the results")

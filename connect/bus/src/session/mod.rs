@@ -139,11 +139,6 @@ impl Session {
         &self.buses.settings.account
     }
 
-    /// `milena.bus.aws.strict`.
-    pub fn is_aws_strict(&self) -> bool {
-        self.buses.settings.is_aws_strict
-    }
-
     /// `None` without logins, and for a token.
     pub fn user(&self) -> Option<&str> {
         self.login.as_ref()?.user()

@@ -26,14 +26,6 @@ impl Session {
         }
     }
 
-    /// Applies `milena.bus.typed.attributes` to an event from HTTP.
-    pub(crate) fn as_published(&self, mut message: Message) -> Message {
-        if !self.buses.settings.has_typed_attributes {
-            message.remove(event_rules::TYPED);
-        }
-        message
-    }
-
     async fn append(&self, bus: &str, messages: &[Message]) -> Vec<Outcome<(i32, i64)>> {
         let producer = match &self.login {
             Some(login) => login.attachment(|| producer(login.client().config())),

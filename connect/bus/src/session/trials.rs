@@ -26,7 +26,7 @@ impl Session {
         let json = str::from_utf8(event).map_err(Error::invalid)?.trim_start_matches('\u{feff}');
         let (rule, members) = (state.rule(name)?, Members::parse(json).map_err(Error::Invalid)?);
         let ticket = Ticket { timestamp_ms: Clock::System.now_ms(), ..Ticket::default() };
-        let published = || members.binary().and_then(Message::checked).ok().map(|it| self.as_published(it));
+        let published = || members.binary().and_then(Message::checked).ok();
         let message = members.unwrapped(ticket.timestamp_ms).or_else(published);
         let message = message.unwrap_or_else(|| Message::of(STRUCTURED, json.to_owned()));
         let event = Event { message, ticket };

@@ -16,6 +16,7 @@ pub const fn joined<const COUNT: usize>(own: &[Key]) -> [Key; COUNT] {
     all
 }
 
+#[rustfmt::skip]
 pub const KEYS: &[Key] = &[
     Key::string("topic.prefix", "The first part of all topics, and the name of the offset.").required(),
     Key::string("database.hostname", "The host of the server.").required(),
@@ -38,8 +39,6 @@ pub const KEYS: &[Key] = &[
     Key::string("snapshot.select.statement.overrides.", "The query for `schema.table`."),
     Key::string("decimal.handling.mode", "The form of decimal numbers.").default("precise").one_of(&["precise", "double", "string"]),
     Key::string("binary.handling.mode", "The form of bytes.").default("bytes").one_of(&["bytes", "base64", "base64-url-safe", "hex"]),
-    Key::boolean("milena.null.changes.schema", "Whether a field loses its default, or becomes optional, at its first null. Otherwise null can become the default or a zero.")
-        .default("true"),
     Key::string("event.converting.failure.handling.mode", "Whether a value that its schema cannot hold fails the task, or becomes null and is counted.")
         .default("fail")
         .one_of(&["fail", "warn", "skip"]),

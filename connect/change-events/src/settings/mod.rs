@@ -60,7 +60,6 @@ pub struct EventOptions {
     pub(crate) signal_topic: Option<SignalSettings>,
 
     pub rejects_bad_values: bool,
-    pub adapts_to_nulls: bool,
     pub schema_names: NameAdjustment,
     pub field_names: NameAdjustment,
     pub(crate) has_tombstones: bool,
@@ -106,7 +105,6 @@ impl EventOptions {
             signal_table: settings.optional("signal.data.collection")?.filter(|_| has_channel("source")),
             signal_topic: has_channel("kafka").then(|| SignalSettings::read(settings)).transpose()?.flatten(),
             rejects_bad_values: settings.text("event.converting.failure.handling.mode") == Some("fail"),
-            adapts_to_nulls: settings.get("milena.null.changes.schema")?,
             schema_names: settings.get("schema.name.adjustment.mode")?,
             field_names: settings.get("field.name.adjustment.mode")?,
             has_tombstones: settings.get("tombstones.on.delete")?,

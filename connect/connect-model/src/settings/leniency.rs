@@ -6,8 +6,8 @@ use std::fmt;
 
 use types::spelling;
 
-use super::Config;
 use super::problems::{Fix, Level, Problem, Problems};
+use super::{Config, Rounding};
 
 /// Some readers stop at their first problem.
 const ROUNDS_MAX: usize = 64;
@@ -30,6 +30,16 @@ const GUARDS: [&str; 14] = [
 ];
 /// A slip changes at most so many letters in a row.
 const SLIP_LETTERS_MAX: usize = 4;
+
+/// Milena's own keys that no longer exist. Stored connectors and worker files may still have them.
+const REMOVED: [&str; 6] = [
+    "milena.bus.aws.strict",
+    "milena.bus.typed.attributes",
+    "milena.follow.publication",
+    "milena.idempotency.key",
+    "milena.null.changes.schema",
+    "milena.replace.null.with.default",
+];
 
 /// What was done with a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +64,7 @@ impl fmt::Display for Remark {
     }
 }
 
-/// Calls `read` until it succeeds, or has only problems without a fix. Milena's own keys are never fixed.
+/// Calls `read` until it succeeds, or has only problems without a fix. Milena's own keys are fixed only if they were removed.
 ///
 /// # Errors
 /// The remaining problems. `remarks` then has those for the other keys.
@@ -78,7 +88,8 @@ pub fn leniently<T>(
 }
 
 fn apply(Problem { key, fix, .. }: &Problem, written: &Config, config: &mut Config) -> Option<Remark> {
-    let Fix { level, remark, successors } = fix.as_ref().filter(|_| !key.starts_with("milena."))?;
+    let is_fixable = !key.starts_with("milena.") || Problems::removed(key, written.get(key)?).is_some();
+    let Fix { level, remark, successors } = fix.as_ref().filter(|_| is_fixable)?;
     // The next round finds a second problem of a value again.
     (config.get(key) == written.get(key)).then(|| config.remove(key))??;
     let message = match successors.first() {
@@ -126,6 +137,17 @@ impl Problems {
         let message = format!("is of an earlier release; its successor is {}", names.join(" with "));
         let remark = format!("is of an earlier release, and is read as {}", names.join(" with "));
         Self::fixable(key, message, Fix { level: Level::Note, remark, successors })
+    }
+
+    /// The problem with a setting that Milena has removed; `None` for all other settings.
+    pub(super) fn removed(key: &str, value: &str) -> Option<Self> {
+        if key == Rounding::KEY && value.trim().eq_ignore_ascii_case("all") {
+            let message = "the value all was removed, and is read as approximate; see the upgrade notes";
+            return Some(Self::stray_part(key, message, "approximate".into()));
+        }
+        REMOVED
+            .contains(&key)
+            .then(|| Self::stray(key, "this key was removed and has no effect; see the upgrade notes"))
     }
 
     /// A key that is none of the `known` ones. It stays refused if it may be meant to protect something.
@@ -180,6 +202,7 @@ mod tests {
         Key::string("table.include.list", ""),
         Key::string("column.mask.with.", ""),
         Key::int("threads", "There is one.").idle(),
+        Rounding::key(""),
         Key::original(
             "idle Tuning.\n  cache.size pool.\nunserved No proxy.\n  proxy.port=80 pool.proxy\nformer\n  server=prefix+mode:other mode:old=mode:new\ndriver\n  table.",
         ),
@@ -205,6 +228,9 @@ mod tests {
             ("server=a prefix=b", r#"{"prefix": "b"}"#, "note server"),
             ("mode=OLD", r#"{"mode": "new"}"#, "note mode"),
             ("mode=older", "refused mode", ""),
+            ("milena.follow.publication=false", "{}", "warning milena.follow.publication"),
+            ("milena.rounding=ALL", r#"{"milena.rounding": "approximate"}"#, "warning milena.rounding"),
+            ("milena.rounding=some", "refused milena.rounding", ""),
             ("threads=x cache.size=1 pool.min=2", "{}", "note cache.size, note pool.min, note threads"),
             ("proxy.port=80", "{}", "note proxy.port"),
             ("proxy.port=81 other=1", "refused proxy.port", "warning other"),

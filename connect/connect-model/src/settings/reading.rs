@@ -28,6 +28,10 @@ impl Settings {
         let (entries, mut unknown) = (Vec::from_iter(keys.iter().flat_map(Key::entries)), 0);
         for (name, text) in config {
             let text = crate::java::trim(text);
+            if let Some(removed) = Problems::removed(name, text) {
+                problems.join(removed);
+                continue;
+            }
             let key = keys.iter().filter(|key| key.covers(name)).max_by_key(|key| key.name.len());
             let entry = entries
                 .iter()

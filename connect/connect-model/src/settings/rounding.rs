@@ -2,15 +2,13 @@
 
 use super::{FromSetting, Key};
 
-/// The values that may lose digits. Each variant allows more than the one before.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The values that may lose digits. Integers and decimals never do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rounding {
     /// No value.
     None,
     /// Floats and times.
     Approximate,
-    /// Also integers and decimals.
-    All,
 }
 
 impl Rounding {
@@ -19,7 +17,7 @@ impl Rounding {
 
     /// The definition of the setting, with the default `none`.
     pub const fn key(doc: &'static str) -> Key {
-        Key::string(Self::KEY, doc).one_of(&["none", "approximate", "all"]).default("none")
+        Key::string(Self::KEY, doc).one_of(&["none", "approximate"]).default("none")
     }
 }
 
@@ -28,8 +26,7 @@ impl FromSetting for Rounding {
         match text {
             "none" => Ok(Self::None),
             "approximate" => Ok(Self::Approximate),
-            "all" => Ok(Self::All),
-            _ => Err("must be none, approximate or all".into()),
+            _ => Err("must be none or approximate".into()),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The lines of a request `_bulk` for one record.
 
 use connect_model::converters::{Decimals, JsonFormat};
-use connect_model::{Data, DataError, Record, Schema, Type, Value};
+use connect_model::{Data, DataError, Nulls, Record, Schema, Type, Value};
 use connector::SinkRecord;
 use serde_json::json;
 use types::TopicName;
@@ -111,17 +111,13 @@ impl Action {
 fn document_of(rules: &Rules, record: &Record) -> Result<Vec<u8>, DataError> {
     let (Data { schema, value }, mut json) = (&record.value, Vec::new());
     if schema.is_none() || rules.unmapped.contains(&record.topic) {
-        JsonFormat { decimals: Decimals::Base64, nulls: rules.nulls }.write(
+        JsonFormat { decimals: Decimals::Base64, nulls: Nulls::Keep }.write(
             schema.as_ref(),
             value,
             &mut json,
         )?;
     } else {
-        JsonFormat::default().write(
-            None,
-            &document::plain(schema.as_ref(), value, rules.maps, rules.nulls),
-            &mut json,
-        )?;
+        JsonFormat::default().write(None, &document::plain(schema.as_ref(), value, rules.maps), &mut json)?;
     }
     if !json.starts_with(b"{") {
         let found = value.type_name();

@@ -1,6 +1,6 @@
 //! The mapping for a schema, and values in the form that fits this mapping.
 
-use connect_model::{Logical, Map, Nulls, Schema, Type, Value};
+use connect_model::{Logical, Map, Schema, Type, Value};
 use serde_json::json;
 
 /// The form of maps whose keys are strings. Other maps are always entries.
@@ -17,24 +17,24 @@ impl Maps {
 }
 
 /// A value that needs no schema: structs are maps.
-pub(crate) fn plain(schema: Option<&Schema>, value: &Value, maps: Maps, nulls: Nulls) -> Value {
+pub(crate) fn plain(schema: Option<&Schema>, value: &Value, maps: Maps) -> Value {
     let Some(schema) = schema else { return value.clone() };
-    match nulls.resolve(schema, value) {
+    match value {
         Value::Array(items) => {
-            Value::Array(items.iter().map(|item| plain(schema.items(), item, maps, nulls)).collect())
+            Value::Array(items.iter().map(|item| plain(schema.items(), item, maps)).collect())
         }
         Value::Struct(values) => {
             let fields = schema.fields().iter().zip(values);
             Value::Map(
                 fields
-                    .map(|(field, value)| (field.name(), plain(Some(field.schema()), value, maps, nulls)))
+                    .map(|(field, value)| (field.name(), plain(Some(field.schema()), value, maps)))
                     .collect(),
             )
         }
         Value::Map(map) => {
-            let entries = map.iter().map(|(key, item)| {
-                (plain(schema.keys(), key, maps, nulls), plain(schema.items(), item, maps, nulls))
-            });
+            let entries = map
+                .iter()
+                .map(|(key, item)| (plain(schema.keys(), key, maps), plain(schema.items(), item, maps)));
             if maps.is_object(schema) {
                 return Value::Map(entries.collect());
             }

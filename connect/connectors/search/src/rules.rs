@@ -1,7 +1,7 @@
 //! The settings that decide how a record becomes a document, whatever keys a class has for them.
 
+use connect_model::Text;
 use connect_model::settings::{Problems, Settings};
-use connect_model::{Nulls, Text};
 
 use crate::document::Maps;
 use crate::naming::Naming;
@@ -18,7 +18,6 @@ pub(crate) struct Rules {
     /// The topics whose schemas give no mapping.
     pub(crate) unmapped: Topics,
     pub(crate) maps: Maps,
-    pub(crate) nulls: Nulls,
     pub(crate) version_header: Option<Text>,
     pub(crate) routing: Option<Routing>,
     pub(crate) stream: Option<Stream>,
@@ -89,7 +88,6 @@ impl Rules {
                 named: settings.get("topic.schema.ignore")?,
             },
             maps: if settings.get("compact.map.entries")? { Maps::Objects } else { Maps::Entries },
-            nulls: settings.get("milena.replace.null.with.default")?,
             version_header: None,
             routing: None,
             stream: None,

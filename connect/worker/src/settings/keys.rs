@@ -136,16 +136,6 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::string("milena.bus.aws.account", "The account in the ARNs and the envelopes of EventBridge.")
         .default("000000000000"),
     Key::string("milena.bus.aws.region", "The region in them.").default("us-east-1"),
-    Key::boolean(
-        "milena.bus.aws.strict",
-        "With false, EventBridge's API keeps [three differences](eventbridge.md#other-differences) from AWS.",
-    )
-    .default("true"),
-    Key::boolean(
-        "milena.bus.typed.attributes",
-        "With false, rules see all attributes of an event from HTTP as strings.",
-    )
-    .default("true"),
     Key::boolean(STRICT, "Whether the worker and its connectors are refused for [keys that would get a note or a warning](connect.md#configs-for-java).")
         .default("false"),
     Key::string("rest.host.name", "Of Kafka 2: the host in `listeners`."),

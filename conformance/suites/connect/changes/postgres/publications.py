@@ -14,7 +14,6 @@ def play(stage: Stage) -> None:
     sharing(stage)
     blocking(stage)
     generated(stage)
-    unfollowed(stage)
     partitions(stage)
     if stage.version() >= 15:
         selections(stage)
@@ -140,24 +139,6 @@ def generated(stage: Stage) -> None:
         with case("a virtual column does not block its table"), stage.following("virtual", filtered("virtual") | full):
             search(BLOCKED + "virtual", stage.rest.await_trace("virtual", "FAILED"))
             stage.sql("update virtual set n = 7")
-
-
-def unfollowed(stage: Stage) -> None:
-    stage.sql("""create table former (id int primary key, n int not null, twice int generated always as (id * 2) stored);
-        insert into former values (1, 5); create publication former for table former""")
-    settings = filtered("former") | {
-        "milena.follow.publication": "false",
-        "milena.null.changes.schema": "false",
-        "message.key.columns": "public.former:id,twice",
-        "snapshot.select.statement.overrides": "public.former",
-        "snapshot.select.statement.overrides.public.former": "select id, twice from former",
-    }
-    with case("two settings keep unpublished columns, parts of keys, and required fields"), stage.following("former", settings):
-        stage.story("former", 1)
-        stage.sql("insert into former values (2, 5)")
-        stage.story("former", 2)
-        equal(stage.read("former.public.former", form="%k\\n"), [b'{"id":1,"twice":2}', b'{"id":2}'], "the keys")
-        equal(stage.events("former")[0]["after"], {"id": 1, "n": 0, "twice": 2}, "the row of the snapshot")
 
 
 def partitioned(name: str) -> str:

@@ -117,7 +117,6 @@ impl Expansion {
 /// A decimal is no way out for other numbers, because `JsonConverter` writes it as Base64 by default.
 fn fits_double(sample: &Json<'_>, rounding: Rounding) -> bool {
     match (sample, rounding) {
-        (_, Rounding::All) => true,
         (Json::Number(text), _) if numbers::is_integer(text) => {
             text.parse::<i64>().is_ok() && numbers::exact_double(text).is_some()
         }

@@ -5,17 +5,14 @@ use connector::Origin;
 use connector::reuse::fingerprint;
 use types::Uuid;
 
-/// `TOPIC-PARTITION-OFFSET`, with `-LAST` for several records of a partition, and with `-ID-CHECKSUM` if there is a `topic_id`.
-pub(super) fn key(records: &[&Origin], topic_id: Option<Uuid>) -> String {
+/// `TOPIC-PARTITION-OFFSET-ID-CHECKSUM`, with `-LAST` after the offset for several records of a partition.
+pub(super) fn key(records: &[&Origin], topic_id: Uuid) -> String {
     let mut key = format!("{}-{}", records[0].partition, records[0].offset);
     if let [_, .., last] = records {
         key += &format!("-{}", last.offset);
     }
-    if let Some(id) = topic_id {
-        let fingerprints = Vec::from_iter(records.iter().flat_map(|each| fingerprint(each).to_be_bytes()));
-        key += &format!("-{id}-{:08x}", types::murmur2(&fingerprints));
-    }
-    key
+    let fingerprints = Vec::from_iter(records.iter().flat_map(|each| fingerprint(each).to_be_bytes()));
+    format!("{key}-{topic_id}-{:08x}", types::murmur2(&fingerprints))
 }
 
 #[cfg(test)]
@@ -35,10 +32,10 @@ mod tests {
             headers: Vec::new(),
         };
         let key = |id, last| key(&[&record(7, "a"), &record(9, last)], id);
-        let id = Some(Uuid::from_halves(1, 1));
+        let id = Uuid::from_halves(1, 1);
         assert_eq!(key(id, "b"), key(id, "b"));
         assert_ne!(key(id, "b"), key(id, "c"));
-        assert_ne!(key(id, "b"), key(Some(Uuid::from_halves(2, 2)), "b"));
-        assert_eq!(key(None, "b"), "payments-2-7-9");
+        assert_ne!(key(id, "b"), key(Uuid::from_halves(2, 2), "b"));
+        assert!(key(id, "b").starts_with(&format!("payments-2-7-9-{id}-")));
     }
 }

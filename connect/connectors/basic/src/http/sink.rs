@@ -53,8 +53,7 @@ struct HttpSink {
     backoff: Option<Duration>,
     /// A worker that tolerates bad records skips them itself, and writes the dead letters.
     skips_bad: bool,
-    /// `None` if the keys of requests are mere positions.
-    topic_ids: Option<BTreeMap<TopicName, Uuid>>,
+    topic_ids: BTreeMap<TopicName, Uuid>,
     reports: Option<ReportSettings>,
     /// Whether the report about a refusal is the body of the answer.
     reports_answers: bool,
@@ -88,7 +87,7 @@ impl HttpSink {
             backoff: settings.optional("retry.backoff.ms")?.map(Duration::from_millis),
             skips_bad: settings.text(ON_ERROR) != Some("fail")
                 && settings.text("errors.tolerance") != Some("all"),
-            topic_ids: (settings.text("milena.idempotency.key") == Some("record")).then(BTreeMap::new),
+            topic_ids: BTreeMap::new(),
             reports: ReportSettings::read(settings)?,
             reports_answers: settings.text("report.errors.as") == Some("http_response"),
             notices: Notices::default(),
@@ -163,8 +162,7 @@ impl HttpSink {
             }
         };
         let origins = Vec::from_iter(records.range(..count).map(|each| &*each.origin));
-        let topic_id =
-            self.topic_ids.as_ref().map(|ids| *ids.get(&origin.partition.topic).unwrap_or(&Uuid::ZERO));
+        let topic_id = *self.topic_ids.get(&origin.partition.topic).unwrap_or(&Uuid::ZERO);
         let key = idempotency::key(&origins, topic_id);
         let media_type = if self.is_json { "application/json" } else { "text/plain; charset=utf-8" };
         let headers = [("content-type", media_type), ("idempotency-key", &key)];
@@ -249,9 +247,7 @@ impl Connector for HttpSink {
 
 impl Sink for HttpTask {
     fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
-        if let Some(ids) = &mut self.sink.topic_ids {
-            ids.extend(feedback.topic_ids.clone());
-        }
+        self.sink.topic_ids.extend(feedback.topic_ids.clone());
         Box::pin(async { Ok(()) })
     }
 

@@ -44,13 +44,6 @@ pub(super) const KEYS: &[Key] = with_endpoint_keys![
         "Further statuses that are tried again, such as `404,409-412`: ten times, or as `max.retries` says."
     )
     .default(""),
-    Key::string(
-        "milena.idempotency.key",
-        "With `position`, the header `Idempotency-Key` is `TOPIC-PARTITION-OFFSET`, for a batch with `-LAST`. `record` \
-         adds the id of the topic and a checksum, because offsets recur in a topic that is created again."
-    )
-    .one_of(&["record", "position"])
-    .default("record"),
     Key::string("reporter.bootstrap.servers", "The cluster for reports: a record for each record that was sent, with its place in the headers `input_record_*`. This key or the name of a topic switches them on. Without a value, the worker's cluster."),
     Key::string("reporter.result.topic.name", "The topic for the first 128 KiB of each answer with success; an empty name is none. Without a value, `${connector}-success`."),
     Key::string("reporter.error.topic.name", "The topic for bad records. Without a value, `${connector}-error`."),

@@ -79,26 +79,22 @@ fn a_value_is_converted_unless_it_loses_digits() {
 
 #[test]
 fn a_column_rounds_only_with_the_setting_that_its_error_names() {
-    for (kind, value, rounding, name, expected) in [
-        ("float", "0.30000000000000004", Rounding::Approximate, "approximate", Literal::float(0.3_f32)),
-        ("decimal(3,2)", "-0.125", Rounding::Approximate, "approximate", Literal::decimal(-13)),
-        (
-            "timestamptz",
-            r#""1969-12-31T23:59:59.9999999Z""#,
-            Rounding::Approximate,
-            "approximate",
-            Literal::long(-1),
-        ),
-        ("double", "0.50000000000000000001", Rounding::All, "all", Literal::double(0.5)),
+    for (kind, value, expected) in [
+        ("float", "0.30000000000000004", Some(Literal::float(0.3_f32))),
+        ("decimal(3,2)", "-0.125", Some(Literal::decimal(-13))),
+        ("timestamptz", r#""1969-12-31T23:59:59.9999999Z""#, Some(Literal::long(-1))),
+        ("double", "0.50000000000000000001", None),
     ] {
         let data = data(&format!(r#"{{"a":{value}}}"#));
         let row =
             |rounding| Row::of(&data, &schema(kind), &Matching { rounding, ..matching() }).map(|it| it.cells);
-        assert!(
-            row(Rounding::None).unwrap_err().to_string().contains(&format!("milena.rounding={name}")),
+        let error = row(Rounding::None).unwrap_err().to_string();
+        assert_eq!(error.contains("milena.rounding=approximate"), expected.is_some(), "{error}");
+        assert_eq!(
+            row(Rounding::Approximate).ok(),
+            expected.map(|cell| Struct::from_iter([Some(cell)])),
             "{value}"
         );
-        assert_eq!(row(rounding).unwrap(), Struct::from_iter([Some(expected)]), "{value}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Values for columns of primitive types. A number or a time that would lose digits fits only with `milena.rounding`.
+//! Values for columns of primitive types. A float or a time that would lose digits fits only with `milena.rounding`.
 
 use std::ops::Range;
 
@@ -28,16 +28,13 @@ pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounding: Rounding) -
     let is_approximate = is_timestamp
         || matches!(kind, To::Date | To::Time)
         || matches!(part.value, Value::Float32(_) | Value::Float64(_));
-    let (needed, setting) =
-        if is_approximate { (Rounding::Approximate, "approximate") } else { (Rounding::All, "all") };
-    let remedy = match convert(part, kind, true) {
-        Some(cell) if rounding >= needed => return Ok(cell),
-        Some(_) => format!("; milena.rounding={setting} rounds it"),
+    let remedy = match convert(part, kind, true).filter(|_| is_approximate) {
+        Some(cell) if rounding == Rounding::Approximate => return Ok(cell),
+        Some(_) => "; milena.rounding=approximate rounds it",
         None if is_timestamp && part.value.as_i64().is_some() => {
             "; if it does not count milliseconds, convert it with TimestampConverter and unix.precision"
-                .into()
         }
-        None => String::new(),
+        None => "",
     };
     Err(DataError::new(format!("{}{remedy}", part.misfit(kind))))
 }

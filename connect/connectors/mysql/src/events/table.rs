@@ -99,8 +99,7 @@ impl Table {
             for member in members {
                 let value = member.value(&cells[member.at], options, &self.notices)?;
                 if value.is_null()
-                    && (!member.schema.is_optional()
-                        || options.adapts_to_nulls && !member.schema.default_value().is_null())
+                    && (!member.schema.is_optional() || !member.schema.default_value().is_null())
                 {
                     (member.schema, has_changed) =
                         (member.schema.clone().optional().with_default(Value::Null), true);

@@ -30,7 +30,7 @@ impl Selection {
         version: u32,
         table: Oid,
     ) -> Result<Self, Fault> {
-        if !options.follows_publication || options.snapshot_mode == SnapshotMode::InitialOnly {
+        if options.snapshot_mode == SnapshotMode::InitialOnly {
             return Ok(Self::default());
         }
         let family = format!(

@@ -154,18 +154,6 @@ fn null_stays_null_in_a_column_with_a_default() {
 }
 
 #[test]
-fn a_field_keeps_its_default_on_request() {
-    let (mut events, mut table) =
-        altered(&[("milena.null.changes.schema", "false")], &Notices::default(), |relation| {
-            relation.columns[1].data_type.name = "int4".into();
-            relation.columns[1].default = "7".into();
-        });
-    let with_default = table.shape.envelope.clone();
-    events.read(&mut table, &[Text("1"), Null], "true").unwrap();
-    assert_eq!(events.take()[0].value.schema, Some(with_default));
-}
-
-#[test]
 fn a_currency_with_more_digits_than_requested_gives_a_warning() {
     for (modifier, warnings) in [(2, 0), (3, 1)] {
         let notices = Notices::default();

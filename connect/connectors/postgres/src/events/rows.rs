@@ -100,9 +100,7 @@ impl Events {
         let key = new.or(old).map(|row| table.key(row, &self.options)).transpose()?.unwrap_or_default();
         let before = table.value(old, &self.options)?;
         let after = table.value(new, &self.options)?;
-        if self.options.adapts_to_nulls {
-            table.keep_nulls(&before, &after, &self.options)?;
-        }
+        table.keep_nulls(&before, &after, &self.options)?;
         Ok(Event {
             operation,
             key,

@@ -37,8 +37,6 @@ const OWN: &[Key] = &[
     Key::string("replica.identity.autoset.values", "Entries `PATTERN:FULL`, `:DEFAULT`, `:NOTHING` or `:INDEX name`. The tables are altered at each start."),
     Key::boolean("milena.allow.blocked.tables", "Whether the connector sets up a publication or an identity with which the server refuses updates and deletes in a table. It then creates no event trigger.")
         .default("false"),
-    Key::boolean("milena.follow.publication", "Whether the snapshot has only the rows and columns that the publication sends, and a key needs all its columns there.")
-        .default("true"),
     Key::string("schema.include.list", "Patterns of schemas."),
     Key::string("schema.exclude.list", "Patterns of schemas to leave out."),
     Key::string("message.prefix.include.list", "Patterns of the prefixes of `pg_logical_emit_message`."),

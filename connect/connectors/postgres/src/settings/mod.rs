@@ -40,7 +40,6 @@ pub(crate) struct Options {
     pub(crate) autocreate: Autocreate,
     pub(crate) publishes_roots: bool,
     pub(crate) may_block_tables: bool,
-    pub(crate) follows_publication: bool,
     pub(crate) identities: Vec<(Patterns, Identity)>,
 
     pub(crate) schemas: Filter,
@@ -76,7 +75,6 @@ impl Options {
             autocreate: settings.get("publication.autocreate.mode")?,
             publishes_roots: settings.get("publish.via.partition.root")?,
             may_block_tables: settings.get("milena.allow.blocked.tables")?,
-            follows_publication: settings.get("milena.follow.publication")?,
             identities: identities::read(settings)?,
             schemas: Filter::read(settings, "schema")?,
             messages: Filter::read(settings, "message.prefix")?,

@@ -136,10 +136,9 @@ impl Decoder {
                     {
                         table.report_shared_key(options, notices)?;
                     }
-                    let checked = old.filter(|_| options.adapts_to_nulls);
-                    if !table.relation.admits(checked, new) {
+                    if !table.relation.admits(old, new) {
                         let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;
-                        *table = Table::new(relation.admitting(checked, new), options, notices)?;
+                        *table = Table::new(relation.admitting(old, new), options, notices)?;
                     }
                     match (&self.unread, new, &mut position.snapshot) {
                         (Some(unread), Some(row), _)

@@ -126,7 +126,7 @@ impl Incremental {
         while let Some(row) = connection.next_of(b'D').await? {
             let texts = Reader(&row).row().ok_or_else(malformed)?;
             let cells = cells(&places, &texts);
-            if options.adapts_to_nulls && !table.relation.admits(None, Some(&cells)) {
+            if !table.relation.admits(None, Some(&cells)) {
                 table = Table::new(table.relation.admitting(None, Some(&cells)), options, notices)?;
             }
             let place = texts.iter().take(order.width()).flatten().map(|text| (*text).to_owned());

@@ -126,7 +126,7 @@ impl Snapshot<'_, '_> {
                 _ => "true",
             };
             // A required column can be null under `NOT VALID`, and in a query of the user.
-            if options.adapts_to_nulls && !table.relation.admits(None, Some(&cells)) {
+            if !table.relation.admits(None, Some(&cells)) {
                 table = Table::new(table.relation.admitting(None, Some(&cells)), options, notices)?;
             }
             self.capture.events.read(&mut table, &cells, label)?;

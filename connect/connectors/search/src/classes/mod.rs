@@ -20,8 +20,6 @@ macro_rules! with_shared_keys {
             Key::string("behavior.on.version.conflict", super::CONFLICT).one_of(&["fail", "report", "warn", "ignore"]),
             Key::boolean(crate::provenance::KEY, "Whether an index remembers its topics, and refuses one that was created again.")
                 .default("true"),
-            Key::boolean("milena.replace.null.with.default", "Whether a null that the converter has kept becomes the default of its schema.")
-                .default("false"),
             Key::list("topic.index.map", "Of earlier releases: pairs `TOPIC:INDEX`, for topics whose index has another name.").default(""),
             $($key,)*
             Key::int("batch.size", "The most records in a request.").default("2000").range(1, 1_000_000),

@@ -133,13 +133,9 @@ fn hard_values_arrive_unchanged() {
 }
 
 #[test]
-fn a_null_that_the_converter_has_kept_becomes_the_default_only_on_request() {
+fn a_null_that_the_converter_has_kept_does_not_become_the_default() {
     let schema = Schema::from(Type::Int64).optional().with_default(0_i64);
-    assert_eq!(written(schema.clone(), connect_model::Value::Null), ["null", "null"]);
-    let row = Schema::structure([Field::new("n", schema)]).unwrap();
-    let value = Data::new(row, connect_model::Value::Struct(vec![connect_model::Value::Null]));
-    let lines = request(&of_confluent("milena.replace.null.with.default=true"), "k", value).unwrap();
-    assert_eq!(lines.lines().last(), Some(r#"{"n":0}"#));
+    assert_eq!(written(schema, connect_model::Value::Null), ["null", "null"]);
 }
 
 #[test]

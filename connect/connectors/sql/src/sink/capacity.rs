@@ -5,7 +5,6 @@ use connect_model::{Decimal, Schema, Type, Value};
 use super::change::Member;
 use super::column_types::{Slot, meaning};
 use super::literal::literal;
-use super::rules::Rounding;
 use crate::dialect::Dialect;
 use crate::url::Url;
 
@@ -22,6 +21,16 @@ pub(super) enum Capacity {
     /// Digits after the second.
     Fraction(usize),
     Day,
+}
+
+/// The kind of value that a column would round.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Loss {
+    None,
+    /// A float or a time, which `milena.rounding` can allow.
+    Approximate,
+    /// An integer or a decimal.
+    Exact,
 }
 
 impl Capacity {
@@ -46,14 +55,14 @@ impl Capacity {
         }
     }
 
-    /// The setting that allows what the column does to a member, whose literal is `text`.
-    pub(super) fn rounding(self, member: &Member<'_>, text: &str, url: &Url) -> Rounding {
+    /// What the column does to a member whose literal is `text`.
+    pub(super) fn loss(self, member: &Member<'_>, text: &str, url: &Url) -> Loss {
         let Member { schema, value, .. } = member;
         let kind = schema.items().map_or(schema.kind(), Schema::kind);
         let is_float = matches!(kind, Type::Float32 | Type::Float64);
         let is_text = url.dialect == Dialect::Sqlite && text.contains('\'');
         if cuts_nanoseconds(member, text) {
-            return Rounding::Approximate;
+            return Loss::Approximate;
         }
         let is_kept = match self {
             Self::Any => true,
@@ -70,10 +79,10 @@ impl Capacity {
             Self::LongOrDouble => is_float || is_text || text.parse::<i64>().is_ok() || is_double(text),
         };
         match self {
-            _ if is_kept => Rounding::None,
-            Self::Day | Self::Fraction(_) => Rounding::Approximate,
-            _ if is_float => Rounding::Approximate,
-            _ => Rounding::All,
+            _ if is_kept => Loss::None,
+            Self::Day | Self::Fraction(_) => Loss::Approximate,
+            _ if is_float => Loss::Approximate,
+            _ => Loss::Exact,
         }
     }
 
@@ -148,27 +157,22 @@ mod tests {
     fn lost_digits_are_noticed() {
         let decimal = |text| Value::from(Decimal::parse(text).unwrap());
         for (scheme, column, value, expected) in [
-            ("postgresql", "numeric(8,2)", decimal("1.2500"), Rounding::None),
-            ("postgresql", "numeric(8,2)", decimal("0.0049"), Rounding::All),
-            (
-                "postgresql",
-                "numeric(8,2)[]",
-                Value::Array(vec![decimal("1"), decimal("1.005")]),
-                Rounding::All,
-            ),
-            ("postgresql", "numeric(8,-2)", Value::Int32(150), Rounding::All),
-            ("postgresql", "numeric(8,2)", Value::Float64(1e-7), Rounding::Approximate),
-            ("postgresql", "real", Value::Float64(0.1), Rounding::None),
-            ("postgresql", "real", Value::Int32(16_777_217), Rounding::All),
-            ("postgresql", "double precision", Value::Int64((1 << 53) + 1), Rounding::All),
-            ("postgresql", "timestamp(3) with time zone", Value::Timestamp(1), Rounding::None),
-            ("postgresql", "date", Value::Timestamp(0), Rounding::None),
-            ("postgresql", "date", Value::Timestamp(1), Rounding::Approximate),
-            ("mysql", "int(10) unsigned", "1.5".into(), Rounding::All),
-            ("mysql", "datetime", Value::Timestamp(1), Rounding::Approximate),
-            ("sqlite", "numeric", Value::Int64(i64::MAX), Rounding::None),
-            ("sqlite", "numeric", decimal("9007199254740993.5"), Rounding::All),
-            ("sqlite", "text", decimal("9007199254740993.5"), Rounding::None),
+            ("postgresql", "numeric(8,2)", decimal("1.2500"), Loss::None),
+            ("postgresql", "numeric(8,2)", decimal("0.0049"), Loss::Exact),
+            ("postgresql", "numeric(8,2)[]", Value::Array(vec![decimal("1"), decimal("1.005")]), Loss::Exact),
+            ("postgresql", "numeric(8,-2)", Value::Int32(150), Loss::Exact),
+            ("postgresql", "numeric(8,2)", Value::Float64(1e-7), Loss::Approximate),
+            ("postgresql", "real", Value::Float64(0.1), Loss::None),
+            ("postgresql", "real", Value::Int32(16_777_217), Loss::Exact),
+            ("postgresql", "double precision", Value::Int64((1 << 53) + 1), Loss::Exact),
+            ("postgresql", "timestamp(3) with time zone", Value::Timestamp(1), Loss::None),
+            ("postgresql", "date", Value::Timestamp(0), Loss::None),
+            ("postgresql", "date", Value::Timestamp(1), Loss::Approximate),
+            ("mysql", "int(10) unsigned", "1.5".into(), Loss::Exact),
+            ("mysql", "datetime", Value::Timestamp(1), Loss::Approximate),
+            ("sqlite", "numeric", Value::Int64(i64::MAX), Loss::None),
+            ("sqlite", "numeric", decimal("9007199254740993.5"), Loss::Exact),
+            ("sqlite", "text", decimal("9007199254740993.5"), Loss::None),
         ] {
             let url = Url::parse(&format!("jdbc:{scheme}://db"), Default::default(), Zone::UTC).unwrap();
             let schema =
@@ -176,7 +180,7 @@ mod tests {
             let text = literal(&schema, &value, &Slot::of(column, url.dialect), &url).unwrap();
             let member = Member { name: "", schema, value: Cow::Owned(value) };
             assert_eq!(
-                Capacity::of(column, url.dialect).rounding(&member, &text, &url),
+                Capacity::of(column, url.dialect).loss(&member, &text, &url),
                 expected,
                 "{text} as {column}"
             );

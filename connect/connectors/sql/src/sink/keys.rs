@@ -1,6 +1,6 @@
 //! The keys of the three classes.
 
-use connect_model::settings::Key;
+use connect_model::settings::{Key, Rounding};
 
 use crate::times::ZONE_DOC;
 use crate::url::{PASSWORD, URL};
@@ -14,10 +14,9 @@ const OFFSETS: Key = Key::string(
     "milena.offsets.table",
     "A table for the offsets. With it, each record is written exactly once.",
 );
-const ROUNDING: Key = Key::string(
-    "milena.rounding",
+const ROUNDING: Key = Rounding::key(
     "The values that a column may round, with a warning: `approximate` are floats and times. Others are bad records.",
-).one_of(&["none", "approximate", "all"]).default("none");
+);
 const RETRIES: &str = "For how many of these pauses a row waits if a foreign key refuses it. A task waits for its database without end.";
 const BATCH: Key = Key::int("batch.size", "The most records in a transaction.").range(0, 1_000_000);
 const KEY_MODE: &str = "Where the primary key comes from.";

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use connect_model::Nulls;
-use connect_model::settings::{Problems, Settings};
+use connect_model::settings::{Problems, Rounding, Settings};
 
 use crate::url::{PASSWORD, URL, Url};
 
@@ -54,15 +54,6 @@ pub(super) enum KeyMode {
     Key,
     Value,
     Headers,
-}
-
-/// `milena.rounding`. Each variant allows more than the one before.
-#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
-pub(super) enum Rounding {
-    None,
-    /// Floats and times.
-    Approximate,
-    All,
 }
 
 impl Rules {
@@ -188,11 +179,7 @@ impl Rules {
             batch_records: settings.get::<usize>("batch.size")?.max(1),
             retry_delay_ms: None,
             patience: Duration::ZERO,
-            rounding: match settings.text("milena.rounding") {
-                Some("approximate") => Rounding::Approximate,
-                Some("all") => Rounding::All,
-                _ => Rounding::None,
-            },
+            rounding: settings.get(Rounding::KEY)?,
             included: Vec::new(),
             excluded: Vec::new(),
         })

@@ -125,10 +125,9 @@ async fn null_stays_null_in_a_field_with_a_default() {
 }
 
 #[tokio::test]
-async fn a_postal_code_becomes_a_number_only_on_request() {
+async fn a_postal_code_never_becomes_a_number() {
     let (rows, why) = written(debezium(""), "integer", vec![text("8"), text("007")]).await;
-    assert!(rows == "8" && why.contains("milena.rounding=all"), "{why}");
-    assert_eq!(written(debezium("milena.rounding=all"), "integer", vec![text("007")]).await.0, "7");
+    assert!(rows == "8" && why.contains("would not store a value as it is"), "{why}");
 }
 
 #[test]

@@ -5,16 +5,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use connect_model::Logical;
+use connect_model::settings::Rounding;
 use connector::{Fault, Notices};
 use tokio::time::Instant;
 
 use super::amendments::{addition, column_name, creation, new_name};
-use super::capacity::Capacity;
+use super::capacity::{Capacity, Loss};
 use super::change::{Change, Member};
 use super::coercion::Coercion;
 use super::column_types::{Slot, meaning};
 use super::literal::{is_unavailable, literal};
-use super::rules::{Rounding, Rules, Verb};
+use super::rules::{Rules, Verb};
 use super::script::Cell;
 use crate::database::{Error, Session};
 use crate::dialect::Dialect;
@@ -128,26 +129,23 @@ impl Table {
                 return Err(Misfit::Narrow(quoted.clone(), type_name));
             }
             let subject = || format!("the column {quoted} of {}", change.table.join("."));
-            if !is_unavailable && rules.rounding != Rounding::All && coercion.changes(&member.value, &literal)
-            {
+            if !is_unavailable && coercion.changes(&member.value, &literal) {
                 return Err(Misfit::Bad(format!(
-                    "{} would not store a value as it is; change its type, or set milena.rounding=all",
+                    "{} would not store a value as it is; change its type",
                     subject()
                 )));
             }
-            match capacity.rounding(member, &literal, &rules.url) {
-                Rounding::None => {}
-                rounding if rounding <= rules.rounding => {
+            match capacity.loss(member, &literal, &rules.url) {
+                Loss::None => {}
+                Loss::Approximate if rules.rounding == Rounding::Approximate => {
                     if !has_warned.swap(true, Ordering::Relaxed) {
                         notices.warn(&subject(), "has too few digits, and rounds values");
                     }
                 }
-                rounding => {
-                    let setting = if rounding == Rounding::All { "all" } else { "approximate" };
-                    return Err(Misfit::Bad(format!(
-                        "{} would round a value; widen it, or set milena.rounding={setting}",
-                        subject()
-                    )));
+                loss => {
+                    let remedy =
+                        if loss == Loss::Exact { "" } else { ", or set milena.rounding=approximate" };
+                    return Err(Misfit::Bad(format!("{} would round a value; widen it{remedy}", subject())));
                 }
             }
             let text =
@@ -276,7 +274,6 @@ impl Table {
 fn may_widen(Member { schema, .. }: &Member<'_>, rules: &Rules) -> bool {
     let schema = schema.items().unwrap_or(schema);
     rules.adds_columns
-        && rules.rounding != Rounding::All
         && (matches!(schema.logical(), Some(Logical::Decimal { .. }))
             || meaning(schema) == "VariableScaleDecimal")
 }
