@@ -57,7 +57,7 @@ async fn write<E>(
         if let Some((_, error)) = missing.as_ref().filter(|(known, _)| known == topic) {
             return Err(error.clone());
         }
-        let late = ClientError::CallTimeout { what: "finding the topic", after: METADATA_TIME };
+        let late = ClientError::call_timeout("finding the topic", METADATA_TIME);
         let found = timeout(METADATA_TIME, Box::pin(find(topics, client, topic))).await;
         found.unwrap_or(Err(late)).inspect_err(|error| *missing = Some((topic.clone(), error.clone())))?;
     }
@@ -274,7 +274,7 @@ async fn obstacle(
             return ClientError::TransactionAborted;
         }
         if let Some(topic) = missing(topics, sends).await.first() {
-            return ClientError::Topic { subject: topic.to_string(), code: UNKNOWN, message: None };
+            return ClientError::topic(topic.to_string(), UNKNOWN, None);
         }
     }
 }

@@ -107,7 +107,7 @@ mod tests {
         let mut lessons = Lessons::default();
         let goes_on = ["a-b-0", "c-0", "a-b-1"].map(|partition| {
             let code = client::ErrorCode::InvalidTimestamp;
-            let error = client::ClientError::Topic { subject: partition.into(), code, message: None };
+            let error = client::ClientError::topic(partition.into(), code, None);
             lessons.leave_out(error.into()).is_temporary()
         });
         assert_eq!(goes_on, [true, true, false]);

@@ -52,11 +52,11 @@ pub fn failure(error: &ClientError) -> Failure {
         ClientError::NotMilena { .. } => Failure::new(FailureClass::Unsupported, "not-milena", error),
         ClientError::NoSuchPartition { .. } => Failure::not_found("partition", error),
         // The message begins with the code already.
-        ClientError::Topic { subject, code, message } => {
+        ClientError::Topic { subject, code, message, .. } => {
             let message = message.as_deref().unwrap_or_else(|| meaning(*code));
             Failure::new(class(*code), code.name(), format!("{subject}: {message}"))
         }
-        ClientError::Server { api, code } => {
+        ClientError::Server { api, code, .. } => {
             let text = missing_right::of(api, *code).unwrap_or_else(|| meaning(*code).to_owned());
             Failure::new(class(*code), code.name(), format!("{api}: {text}"))
         }
@@ -118,7 +118,7 @@ mod tests {
     fn nobody_is_led_to_a_new_node_in_place_of_a_known_one() {
         let text = |address: &str| {
             let (address, reason) = (address.to_owned(), "refused".to_owned());
-            failure(&ClientError::Unreachable { address, reason }).to_string()
+            failure(&ClientError::unreachable(address, reason)).to_string()
         };
         assert!(text(DEFAULT_SERVER).contains("; start a node with `"), "{}", text(DEFAULT_SERVER));
         assert!(
@@ -132,7 +132,7 @@ mod tests {
     fn a_code_is_explained_unless_the_broker_sends_a_message() {
         let text = |message: Option<&str>| {
             let (subject, message) = ("group g".to_owned(), message.map(str::to_owned));
-            failure(&ClientError::Topic { subject, code: ErrorCode::NonEmptyGroup, message }).to_string()
+            failure(&ClientError::topic(subject, ErrorCode::NonEmptyGroup, message)).to_string()
         };
         assert_eq!(text(None), "error[NON_EMPTY_GROUP]: group g: the group has members; stop them first");
         assert_eq!(text(Some("it has 2 members")), "error[NON_EMPTY_GROUP]: group g: it has 2 members");
@@ -143,10 +143,10 @@ mod tests {
         let (address, api) = ("h:1".to_owned(), "Metadata");
         let after = Duration::from_secs(1);
         for (error, code) in [
-            (ClientError::Timeout { address: address.clone(), api, after }, "unanswered"),
-            (ClientError::UnsupportedApi { address: address.clone(), api }, "unsupported"),
-            (ClientError::NotMilena { address }, "not-milena"),
-            (ClientError::Malformed { api, reason: "cut short".to_owned() }, "cluster"),
+            (ClientError::timeout(address.clone(), api, after), "unanswered"),
+            (ClientError::unsupported_api(address.clone(), api), "unsupported"),
+            (ClientError::not_milena(address), "not-milena"),
+            (ClientError::malformed(api, "cut short".to_owned()), "cluster"),
         ] {
             let text = failure(&error).to_string();
             assert!(text.starts_with(&format!("error[{code}]: ")), "{text}");

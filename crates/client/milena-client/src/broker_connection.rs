@@ -13,7 +13,7 @@ use types::ErrorCode;
 use crate::call::{AnyCall, Call};
 use crate::config::ClientConfig;
 use crate::connection_use::ConnectionUse;
-use crate::error::ClientError;
+use crate::error::{ClientError, ErrorCause, Obstacle};
 
 /// The error of a connection that has led to another broker than the expected one.
 pub(crate) const OTHER_BROKER: ClientError =
@@ -158,19 +158,35 @@ impl BrokerConnection {
 impl From<CallError> for ClientError {
     fn from(error: CallError) -> Self {
         match error {
-            CallError::Unreachable { address, reason } => Self::Unreachable { address, reason },
-            CallError::Disconnected { address, reason } => Self::Disconnected { address, reason },
-            CallError::ClosedWithoutTls { address } => Self::closed_without_tls(address),
+            CallError::Unreachable { address, reason } => Self::unreachable(address, reason),
+            CallError::Disconnected { address, reason } => Self::disconnected(address, reason),
+            CallError::ClosedWithoutTls { address } => {
+                let reason = "the peer closed the connection: does its listener have TLS (security.protocol=SSL or SASL_SSL)?";
+                Self::Disconnected {
+                    address,
+                    reason: reason.to_owned(),
+                    cause: Some(ErrorCause::ClosedWithoutTls),
+                }
+            }
             CallError::Timeout { address, api, after } => Self::Timeout { address, api, after },
-            CallError::TlsFailed { address, reason } => Self::tls_failed(address, &reason),
-            CallError::NotAuthenticated { address, reason } => Self::login_refused(address, &reason),
+            CallError::TlsFailed { address, reason } => {
+                Self::Unreachable { address, reason, obstacle: Obstacle::Tls }
+            }
+            CallError::NotAuthenticated { address, reason, lacks_ticket } => {
+                let obstacle = if lacks_ticket { Obstacle::KerberosTicket } else { Obstacle::Credentials };
+                Self::Unreachable { address, reason, obstacle }
+            }
             CallError::MechanismRefused { address, mechanism, accepted } => {
-                Self::mechanism_refused(address, mechanism, &accepted)
+                let reason = format!("it does not accept {mechanism}, but {}", accepted.join(", "));
+                Self::Unreachable { address, reason, obstacle: Obstacle::Mechanism }
             }
             CallError::OtherBroker { .. } => OTHER_BROKER,
             CallError::UnsupportedApi { address, api } => Self::UnsupportedApi { address, api },
-            CallError::FieldTooLong { api, field, length } => Self::field_too_long(api, field, length),
-            CallError::Malformed { api, reason } => Self::Malformed { api, reason },
+            CallError::FieldTooLong { api, field, length } => {
+                let reason = format!("{field} has a length of {length}, too much for its encoding");
+                Self::Malformed { api, reason, cause: Some(ErrorCause::FieldTooLong) }
+            }
+            CallError::Malformed { api, reason } => Self::malformed(api, reason),
         }
     }
 }

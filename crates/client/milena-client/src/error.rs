@@ -1,12 +1,7 @@
 //! The errors of the clients.
-//!
-//! Released programs match all variants and fields of [`ClientError`], so it cannot gain any. Finer causes
-//! are therefore kept in its texts. This file writes them there, and reads them back as an [`ErrorCause`].
 
 use std::time::Duration;
 
-use net::client::NO_TICKET;
-use security::sasl::Mechanism;
 use types::{ErrorCode, Offset, TopicPartition};
 
 /// An error of a client. It can be cloned, because all records of a batch fail with the same error.
@@ -32,6 +27,7 @@ use types::{ErrorCode, Offset, TopicPartition};
 /// }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ClientError {
     /// `bootstrap.servers` is empty.
     #[error("no bootstrap server is given")]
@@ -39,24 +35,31 @@ pub enum ClientError {
     /// No connection could be opened, so nothing was sent. Retrying does not help if the broker refuses the
     /// login, or if TLS fails with the present certificates and settings (KIP-152): see
     /// [`Self::is_login_refused`] and [`Self::is_tls_failure`].
-    #[error("broker {address} {}", obstacle(reason))]
+    #[error("broker {address} {}", obstacle.explain(reason))]
+    #[non_exhaustive]
     Unreachable {
         /// The broker, as `host:port`.
         address: String,
         /// The reason: an error of the operating system, of TLS or of the login.
         reason: String,
+        /// The step that failed.
+        obstacle: Obstacle,
     },
     /// The connection was lost before the response arrived. The broker may have processed the request.
     #[error("the connection to broker {address} was lost: {reason}")]
+    #[non_exhaustive]
     Disconnected {
         /// The broker, as `host:port`.
         address: String,
         /// The error of the connection.
         reason: String,
+        /// See [`Self::known_cause`].
+        cause: Option<ErrorCause<'static>>,
     },
     /// No response arrived in time. The broker may have processed the request. The connection is not used
     /// again.
     #[error("broker {address} did not answer {api} within {} ms", after.as_millis())]
+    #[non_exhaustive]
     Timeout {
         /// The broker, as `host:port`.
         address: String,
@@ -67,6 +70,7 @@ pub enum ClientError {
     },
     /// The broker and this client have no version of the API in common.
     #[error("broker {address} and this client have no version of {api} in common")]
+    #[non_exhaustive]
     UnsupportedApi {
         /// The broker, as `host:port`.
         address: String,
@@ -78,6 +82,7 @@ pub enum ClientError {
     #[error(
         "broker {address} does not support this request: it is Apache Kafka, or another version of Milena"
     )]
+    #[non_exhaustive]
     NotMilena {
         /// The broker, as `host:port`.
         address: String,
@@ -85,14 +90,18 @@ pub enum ClientError {
     /// The response could not be decoded, or the request has a field that the version in use does not
     /// support.
     #[error("{api}: {reason}")]
+    #[non_exhaustive]
     Malformed {
         /// Kafka's name of the API.
         api: &'static str,
         /// What is wrong with the request or response.
         reason: String,
+        /// See [`Self::known_cause`].
+        cause: Option<ErrorCause<'static>>,
     },
     /// The broker answered the whole request with an error.
     #[error("{api}: {code}")]
+    #[non_exhaustive]
     Server {
         /// Kafka's name of the API.
         api: &'static str,
@@ -102,6 +111,7 @@ pub enum ClientError {
     /// The broker answered with an error for one item of the request, such as a topic, a partition or a
     /// group.
     #[error("{subject}: {code}{}", text(message))]
+    #[non_exhaustive]
     Topic {
         /// The item: for example a topic, or a topic and partition.
         subject: String,
@@ -109,9 +119,12 @@ pub enum ClientError {
         code: ErrorCode,
         /// The error message, if there is one.
         message: Option<String>,
+        /// See [`Self::known_cause`].
+        cause: Option<ErrorCause<'static>>,
     },
     /// The topic has no partition with this index.
     #[error("{topic} has partitions 0 to {}, not {partition}", partitions - 1)]
+    #[non_exhaustive]
     NoSuchPartition {
         /// The name of the topic.
         topic: String,
@@ -122,6 +135,7 @@ pub enum ClientError {
     },
     /// The record is larger than `max.request.size`.
     #[error("a record of {size} bytes is larger than max.request.size, which is {limit}")]
+    #[non_exhaustive]
     RecordTooLarge {
         /// Size of the record in bytes, before compression.
         size: usize,
@@ -130,6 +144,7 @@ pub enum ClientError {
     },
     /// The records could not be encoded as a batch.
     #[error("records cannot be batched: {reason}")]
+    #[non_exhaustive]
     Batch {
         /// Why they could not be encoded.
         reason: String,
@@ -137,6 +152,7 @@ pub enum ClientError {
     /// A response to a Fetch request contains bytes that are not a record batch, or a batch with a wrong
     /// checksum.
     #[error("{subject}: damaged records at offset {offset}: {reason}")]
+    #[non_exhaustive]
     CorruptRecords {
         /// The topic and partition.
         subject: String,
@@ -151,6 +167,7 @@ pub enum ClientError {
          acknowledged yet",
         after.as_millis()
     )]
+    #[non_exhaustive]
     BufferExhausted {
         /// Size of the record in bytes.
         size: usize,
@@ -159,6 +176,7 @@ pub enum ClientError {
     },
     /// The serializer returned an error for a key or value.
     #[error("{what}: {reason}")]
+    #[non_exhaustive]
     Serialization {
         /// Whether it is the key or the value, and the topic.
         what: String,
@@ -167,6 +185,7 @@ pub enum ClientError {
     },
     /// The deserializer returned an error for a key or value (KIP-334).
     #[error("the {part} of {partition} at offset {offset}: {reason}")]
+    #[non_exhaustive]
     Deserialization {
         /// Whether it is the key or the value.
         part: &'static str,
@@ -179,6 +198,7 @@ pub enum ClientError {
     },
     /// The record was not acknowledged within `delivery.timeout.ms`. It may have been written.
     #[error("not acknowledged within {} ms; the last problem: {last}", after.as_millis())]
+    #[non_exhaustive]
     DeliveryTimeout {
         /// The time limit, `delivery.timeout.ms`.
         after: Duration,
@@ -188,6 +208,7 @@ pub enum ClientError {
     /// The partition has no committed offset, or the offset is out of range, and `auto.offset.reset` is
     /// `none`.
     #[error("no offset to read {partition} from, and auto.offset.reset is none")]
+    #[non_exhaustive]
     NoOffset {
         /// The topic and partition.
         partition: String,
@@ -195,6 +216,7 @@ pub enum ClientError {
     /// The log was truncated after a change of leader: records that the consumer has read are no longer in it
     /// (KIP-320), and `auto.offset.reset` is `none`.
     #[error("{partition} was read up to offset {position}, which its leader no longer has")]
+    #[non_exhaustive]
     LogTruncated {
         /// The topic and partition.
         partition: String,
@@ -205,6 +227,7 @@ pub enum ClientError {
     },
     /// The partition is not assigned to this consumer.
     #[error("{partition} is not assigned to this consumer")]
+    #[non_exhaustive]
     NotAssigned {
         /// The topic and partition.
         partition: String,
@@ -218,6 +241,7 @@ pub enum ClientError {
     OtherSubscription,
     /// The topic pattern is not a valid regular expression.
     #[error("{pattern:?} is not a valid pattern: {reason}")]
+    #[non_exhaustive]
     Pattern {
         /// The pattern.
         pattern: String,
@@ -230,6 +254,7 @@ pub enum ClientError {
     /// The offsets were not committed, because the group has rebalanced and the partitions may belong to
     /// another member.
     #[error("not committed, the group has rebalanced: {code}")]
+    #[non_exhaustive]
     CommitFailed {
         /// The error code of the group coordinator, or the one that it would return if the client sent the
         /// commit.
@@ -237,6 +262,7 @@ pub enum ClientError {
     },
     /// The call did not complete within `default.api.timeout.ms`.
     #[error("{what} took longer than {} ms", after.as_millis())]
+    #[non_exhaustive]
     CallTimeout {
         /// The operation.
         what: &'static str,
@@ -256,6 +282,33 @@ pub enum ClientError {
     /// The producer or consumer is closed.
     #[error("the client is closed")]
     Closed,
+}
+
+/// The step at which opening a connection failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Obstacle {
+    /// The broker cannot be reached. A retry may succeed.
+    Network,
+    /// The TLS handshake failed.
+    Tls,
+    /// The broker rejected the credentials, or the client has no token.
+    Credentials,
+    /// The listener does not support the SASL mechanism.
+    Mechanism,
+    /// The client could not get a Kerberos ticket.
+    KerberosTicket,
+}
+
+impl Obstacle {
+    fn explain(self, reason: &str) -> String {
+        match self {
+            Self::Network => format!("cannot be reached: {reason}"),
+            Self::Tls => format!("answers, but TLS fails: {reason}"),
+            Self::Credentials | Self::Mechanism => format!("refuses the login: {reason}"),
+            Self::KerberosTicket => format!("was not asked: {reason}"),
+        }
+    }
 }
 
 /// A cause that has no variant of its own in [`ClientError`].
@@ -301,16 +354,15 @@ impl ClientError {
     /// ```
     pub fn known_cause(&self) -> Option<ErrorCause<'_>> {
         match self {
-            Self::Unreachable { reason, .. } => cause_of_unreachable(reason),
-            Self::Disconnected { reason, .. } if reason == CLOSED_WITHOUT_TLS => {
-                Some(ErrorCause::ClosedWithoutTls)
-            }
-            Self::Malformed { reason, .. } if reason.ends_with(TOO_LONG) => Some(ErrorCause::FieldTooLong),
-            Self::Topic { code: ErrorCode::InvalidRecord, message: Some(message), .. } => {
-                message.to_ascii_lowercase().contains(COMPACTED).then_some(ErrorCause::KeyRequired)
-            }
-            Self::Topic { message: Some(message), .. } => {
-                between(message, BEFORE_OPERATION, AFTER_OPERATION).map(ErrorCause::MissingOperation)
+            Self::Unreachable { reason, obstacle, .. } => match obstacle {
+                Obstacle::Network => None,
+                Obstacle::Tls => Some(ErrorCause::TlsFailed),
+                Obstacle::Credentials => Some(ErrorCause::LoginRefused(reason)),
+                Obstacle::Mechanism => Some(ErrorCause::MechanismRefused(reason)),
+                Obstacle::KerberosTicket => Some(ErrorCause::NoKerberosTicket(reason)),
+            },
+            Self::Disconnected { cause, .. } | Self::Malformed { cause, .. } | Self::Topic { cause, .. } => {
+                *cause
             }
             _ => None,
         }
@@ -334,7 +386,7 @@ impl ClientError {
     /// returns other errors unchanged. Brokers send only an error code, which tells the type of the resource.
     #[must_use]
     pub fn with_missing_operation(mut self, operation: &'static str) -> Self {
-        if let Self::Topic { code, message, .. } = &mut self {
+        if let Self::Topic { code, message, cause, .. } = &mut self {
             let resource = match code {
                 ErrorCode::TopicAuthorizationFailed => "topic",
                 ErrorCode::GroupAuthorizationFailed => "group",
@@ -342,7 +394,8 @@ impl ClientError {
                 ErrorCode::ClusterAuthorizationFailed => "cluster",
                 _ => return self,
             };
-            *message = Some(format!("{BEFORE_OPERATION}{operation}{AFTER_OPERATION}{resource}"));
+            *message = Some(format!("this user does not have the right {operation} on the {resource}"));
+            *cause = Some(ErrorCause::MissingOperation(operation));
         }
         self
     }
@@ -379,86 +432,63 @@ impl ClientError {
     /// refused logins and TLS failures.
     pub fn is_about_connection(&self) -> bool {
         match self {
-            Self::Unreachable { .. } => !self.is_login_refused() && !self.is_tls_failure(),
+            Self::Unreachable { obstacle, .. } => *obstacle == Obstacle::Network,
             _ => matches!(self, Self::Disconnected { .. } | Self::Timeout { .. }),
         }
     }
 
-    /// The broker refuses the login, or the client has no login that it could try.
-    pub(crate) fn login_refused(address: String, reason: &str) -> Self {
-        Self::Unreachable { address, reason: format!("{LOGIN_REFUSED}{reason}") }
-    }
-
-    /// The listener has only the mechanisms `accepted`.
-    pub(crate) fn mechanism_refused(address: String, mechanism: Mechanism, accepted: &[String]) -> Self {
-        let accepted = accepted.join(", ");
-        Self::login_refused(address, &format!("{BEFORE_MECHANISM}{mechanism}{AFTER_MECHANISM}{accepted}"))
-    }
-
-    /// The listener may expect TLS.
-    pub(crate) fn closed_without_tls(address: String) -> Self {
-        Self::Disconnected { address, reason: CLOSED_WITHOUT_TLS.to_owned() }
-    }
-
-    /// A field of a request cannot be encoded with this `length`, in bytes or elements.
-    pub(crate) fn field_too_long(api: &'static str, field: &str, length: usize) -> Self {
-        Self::Malformed { api, reason: format!("{field} has a length of {length}, {TOO_LONG}") }
-    }
-
-    /// TLS fails, and will fail until a certificate or a setting changes.
-    pub(crate) fn tls_failed(address: String, reason: &str) -> Self {
-        Self::Unreachable { address, reason: format!("{TLS_FAILED}{reason}") }
-    }
-
     /// Whether the broker refused the login (SASL_AUTHENTICATION_FAILED).
     pub fn is_login_refused(&self) -> bool {
-        matches!(self, Self::Unreachable { reason, .. } if reason.starts_with(LOGIN_REFUSED))
+        matches!(
+            self,
+            Self::Unreachable {
+                obstacle: Obstacle::Credentials | Obstacle::Mechanism | Obstacle::KerberosTicket,
+                ..
+            }
+        )
     }
 
     /// Whether TLS fails with the present certificates and settings, so that retrying does not help.
     pub fn is_tls_failure(&self) -> bool {
-        matches!(self, Self::Unreachable { reason, .. } if reason.starts_with(TLS_FAILED))
+        matches!(self, Self::Unreachable { obstacle: Obstacle::Tls, .. })
     }
 }
 
-// The words that mark a cause. Writing and reading use the same constant, so each one can be reworded.
-const LOGIN_REFUSED: &str = "it refuses the login: ";
-const BEFORE_MECHANISM: &str = "it does not accept ";
-const AFTER_MECHANISM: &str = ", but ";
-const TLS_FAILED: &str = "TLS fails: ";
-const CLOSED_WITHOUT_TLS: &str =
-    "the peer closed the connection: does its listener have TLS (security.protocol=SSL or SASL_SSL)?";
-const TOO_LONG: &str = "too much for its encoding";
-const BEFORE_OPERATION: &str = "this user does not have the right ";
-const AFTER_OPERATION: &str = " on the ";
-/// Part of the message for a missing key. The error code is not enough: a refusal by a schema also has INVALID_RECORD.
-const COMPACTED: &str = "compacted topic";
-
-fn cause_of_unreachable(reason: &str) -> Option<ErrorCause<'_>> {
-    let Some(refusal) = reason.strip_prefix(LOGIN_REFUSED) else {
-        return reason.starts_with(TLS_FAILED).then_some(ErrorCause::TlsFailed);
-    };
-    Some(match between(refusal, BEFORE_MECHANISM, AFTER_MECHANISM) {
-        // A broker words its refusal of a password freely, so the words around the name are not enough.
-        Some(name) if name.parse::<Mechanism>().is_ok() => ErrorCause::MechanismRefused(refusal),
-        _ if refusal.starts_with(NO_TICKET) => ErrorCause::NoKerberosTicket(refusal),
-        _ => ErrorCause::LoginRefused(refusal),
-    })
-}
-
-/// What follows `start` at the beginning of `text`, up to `end`.
-fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
-    Some(text.strip_prefix(start)?.split_once(end)?.0)
-}
-
-fn obstacle(reason: &str) -> String {
-    match cause_of_unreachable(reason) {
-        Some(ErrorCause::NoKerberosTicket(reason)) => format!("was not asked: {reason}"),
-        Some(ErrorCause::LoginRefused(reason) | ErrorCause::MechanismRefused(reason)) => {
-            format!("refuses the login: {reason}")
+macro_rules! constructors {
+    ($($function:ident => $variant:ident { $($field:ident: $type:ty),+ $(; $fixed:ident: $value:expr)? })+) => {$(
+        #[doc = concat!("Creates a [`Self::", stringify!($variant), "`] error.")]
+        pub const fn $function($($field: $type),+) -> Self {
+            Self::$variant { $($field),+ $(, $fixed: $value)? }
         }
-        Some(ErrorCause::TlsFailed) => format!("answers, but {reason}"),
-        _ => format!("cannot be reached: {reason}"),
+    )+};
+}
+
+/// For Milena's own programs, which cannot construct non-exhaustive variants.
+#[doc(hidden)]
+impl ClientError {
+    constructors! {
+        batch => Batch { reason: String }
+        call_timeout => CallTimeout { what: &'static str, after: Duration }
+        corrupt_records => CorruptRecords { subject: String, offset: i64, reason: String }
+        delivery_timeout => DeliveryTimeout { after: Duration, last: String }
+        disconnected => Disconnected { address: String, reason: String; cause: None }
+        malformed => Malformed { api: &'static str, reason: String; cause: None }
+        no_offset => NoOffset { partition: String }
+        no_such_partition => NoSuchPartition { topic: String, partition: i32, partitions: i32 }
+        not_milena => NotMilena { address: String }
+        record_too_large => RecordTooLarge { size: usize, limit: usize }
+        server => Server { api: &'static str, code: ErrorCode }
+        timeout => Timeout { address: String, api: &'static str, after: Duration }
+        unreachable => Unreachable { address: String, reason: String; obstacle: Obstacle::Network }
+        unsupported_api => UnsupportedApi { address: String, api: &'static str }
+    }
+
+    /// Creates a [`Self::Topic`] error. This is the only place that reads a broker's message for a cause.
+    pub fn topic(subject: String, code: ErrorCode, message: Option<String>) -> Self {
+        // The code is not enough: a record that violates its schema also gets INVALID_RECORD.
+        let lacks_key = code == ErrorCode::InvalidRecord
+            && message.as_ref().is_some_and(|text| text.to_ascii_lowercase().contains("compacted topic"));
+        Self::Topic { subject, code, message, cause: lacks_key.then_some(ErrorCause::KeyRequired) }
     }
 }
 

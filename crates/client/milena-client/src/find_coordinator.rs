@@ -77,7 +77,7 @@ pub(crate) fn found(of: CoordinatorKey<'_>, answer: FindCoordinatorResponse) -> 
             Ok(Found { node: NodeId(found.node_id), address: address(&found.host, found.port) })
         }
         code => {
-            let error = ClientError::Topic { subject: of.to_string(), code, message: found.error_message };
+            let error = ClientError::topic(of.to_string(), code, found.error_message);
             Err(error.with_missing_operation("DESCRIBE"))
         }
     }

@@ -69,8 +69,14 @@ mod tests {
     async fn open(address: String) -> Result<String, ClientError> {
         match address.as_str() {
             "hangs" => std::future::pending().await,
-            "refuses" => return Err(ClientError::Unreachable { address, reason: "refused".to_owned() }),
-            "expired" => return Err(ClientError::tls_failed(address, "expired")),
+            "refuses" => return Err(ClientError::unreachable(address, "refused".to_owned())),
+            "expired" => {
+                return Err(ClientError::Unreachable {
+                    address,
+                    reason: "expired".to_owned(),
+                    obstacle: crate::Obstacle::Tls,
+                });
+            }
             "slow" => sleep(Duration::from_secs(1)).await,
             _ => {}
         }

@@ -134,9 +134,6 @@ impl End {
         let asked = BTreeMap::from([(self.partition.clone(), OffsetSpec::Latest)]);
         let listed = self.admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await?;
         let end = listed.into_values().next().transpose()?.and_then(|listed| listed.offset);
-        end.ok_or_else(|| ClientError::Malformed {
-            api: "ListOffsets",
-            reason: format!("no end of {}", self.partition),
-        })
+        end.ok_or_else(|| ClientError::malformed("ListOffsets", format!("no end of {}", self.partition)))
     }
 }

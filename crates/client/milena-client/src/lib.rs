@@ -75,7 +75,7 @@ pub use io::{Clock, Entropy};
 pub use types::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicName, TopicPartition, Uuid};
 
 pub use config::{ClientConfig, MetadataRecovery};
-pub use error::{ClientError, ErrorCause};
+pub use error::{ClientError, ErrorCause, Obstacle};
 #[doc(hidden)]
 pub use error_subject::ErrorSubject;
 pub use metadata::{ClusterMetadata, PartitionMetadata, TopicMetadata};

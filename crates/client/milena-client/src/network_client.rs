@@ -323,7 +323,7 @@ impl NetworkClient {
         let code = error_code(response.error_code);
         if code != ErrorCode::None {
             let subject = DescribeClusterRequest::API.to_owned();
-            return Err(ClientError::Topic { subject, code, message: response.error_message });
+            return Err(ClientError::topic(subject, code, response.error_message));
         }
         let nodes = response.brokers.iter();
         let nodes = nodes.map(|node| (NodeId(node.broker_id), metadata::address(&node.host, node.port)));
@@ -405,9 +405,8 @@ impl NetworkClient {
             let metadata = self.shared.metadata.lock();
             metadata.nodes.get(&node).cloned()
         };
-        let address = address.ok_or_else(|| ClientError::Unreachable {
-            address: format!("id {node}"),
-            reason: "not in the cluster's metadata".to_owned(),
+        let address = address.ok_or_else(|| {
+            ClientError::unreachable(format!("id {node}"), "not in the cluster's metadata".to_owned())
         })?;
         self.connection(&address).await
     }
@@ -428,7 +427,7 @@ impl NetworkClient {
         );
         self.shared.metadata.forget();
         let reason = "another broker than the expected one listens there".to_owned();
-        Err(ClientError::Unreachable { address: address.to_owned(), reason })
+        Err(ClientError::unreachable(address.to_owned(), reason))
     }
 
     /// The only broker that has this address in the metadata, if brokers are to compare themselves with it (KIP-1242).
@@ -449,5 +448,5 @@ fn is_missing(error: &ClientError) -> bool {
 }
 
 pub(crate) fn topic_error(subject: &str, code: ErrorCode) -> ClientError {
-    ClientError::Topic { subject: subject.to_owned(), code, message: None }
+    ClientError::topic(subject.to_owned(), code, None)
 }

@@ -193,7 +193,7 @@ async fn a_broker_that_hangs_up_when_it_is_asked_why_is_told_apart_from_one_that
     let broker = Broker::start().await;
     let partition = TopicPartition::new("t", 0);
     let refused = Admin::new(client(&broker)).why_partition(&partition).await;
-    assert_eq!(refused, Err(ClientError::NotMilena { address: broker.address.clone() }));
+    assert_eq!(refused, Err(ClientError::not_milena(broker.address.clone())));
     let missing = Admin::new(client(&broker)).why_partition(&TopicPartition::new("t", 9)).await;
     assert!(matches!(missing, Err(ClientError::NoSuchPartition { partition: 9, .. })), "{missing:?}");
 }
@@ -260,9 +260,9 @@ async fn a_record_that_makes_no_sense_is_read_again_until_the_consumer_seeks_pas
     assert_eq!(poll().await, Ok(vec![0, 1]), "what lies before it");
     for _ in 0..2 {
         assert_eq!(consumer.positions()[&partition].offset, Offset(2), "it is committed no further");
-        let (partition, offset, reason) = (partition.clone(), Offset(2), "it is 2".to_owned());
-        let error = ClientError::Deserialization { part: "value", partition, offset, reason };
-        assert_eq!(poll().await, Err(error));
+        let error = poll().await.expect_err("the record is invalid");
+        assert!(matches!(error, ClientError::Deserialization { offset: Offset(2), .. }), "{error:?}");
+        assert_eq!(error.to_string(), "the value of t-0 at offset 2: it is 2");
     }
     consumer.seek(&partition, Offset(3)).expect("it is assigned");
     assert_eq!(poll().await, Ok(vec![3, 4]));

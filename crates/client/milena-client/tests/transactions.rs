@@ -265,7 +265,7 @@ async fn who_is_fenced_can_only_close() {
     broker.state().on_end_txn = [ErrorCode::CoordinatorLoadInProgress, ErrorCode::ProducerFenced].into();
     let transaction = producer.begin().await.expect("ready");
     transaction.send(record("a")).await.expect("sent");
-    let error = ClientError::Server { api: "EndTxn", code: ErrorCode::ProducerFenced };
+    let error = ClientError::server("EndTxn", ErrorCode::ProducerFenced);
     assert_eq!(transaction.commit().await, Err(TransactionError::Fatal(error.clone())));
     assert_eq!(producer.begin().await.map(|_| ()), Err(TransactionError::Fatal(error)));
     producer.close().await;

@@ -21,7 +21,7 @@ impl RegistryClient {
             return Ok(found);
         }
         let message = format!("subject {subject} has no such schema; only {other} has it");
-        Err(RegistryError::Refused { status: 404, code: 40403, message })
+        Err(RegistryError::Refused { status: 404, code: 40403, message, retry_after: None })
     }
 }
 

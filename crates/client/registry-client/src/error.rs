@@ -9,11 +9,9 @@ use web::client::{StatusCode, Verdict, retry_after};
 
 use crate::naming::id_text;
 
-/// What stands before and after a pause at the end of a message. A field would break the patterns in released programs.
-const AROUND_PAUSE: [&str; 2] = ["; it asks for a pause of ", " ms"];
-
 /// Why a call fails. No message contains a password or a token.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum RegistryError {
     /// A setting cannot be used. The text begins with its key.
     #[error("{0}")]
@@ -31,14 +29,17 @@ pub enum RegistryError {
     #[error("no login for the schema registry: {0}")]
     Login(String),
     /// The registry has answered with an error.
-    #[error("{message} (error {code} of the schema registry)")]
+    #[error("{message}{} (error {code} of the schema registry)", pause_text(*retry_after))]
+    #[non_exhaustive]
     Refused {
         /// The status of HTTP.
         status: u16,
         /// The `error_code`, such as 40401; without one, the status.
         code: i32,
-        /// The words of the registry, and the pause that it asks for.
+        /// The registry's message.
         message: String,
+        /// The delay in `Retry-After`, if the response has that header and can be retried.
+        retry_after: Option<Duration>,
     },
     /// The key or value has no schema id.
     #[error(transparent)]
@@ -70,8 +71,8 @@ impl RegistryError {
     pub fn is_passing(&self) -> bool {
         let is_temporary = |status| Verdict::of(status, &HeaderMap::new()) == Verdict::Again;
         match self {
-            Self::Refused { status, .. } => {
-                self.pause().is_some() || StatusCode::from_u16(*status).is_ok_and(is_temporary)
+            Self::Refused { status, retry_after, .. } => {
+                retry_after.is_some() || StatusCode::from_u16(*status).is_ok_and(is_temporary)
             }
             _ => matches!(self, Self::Unreachable(_) | Self::Unanswered(_) | Self::NotAsked(_)),
         }
@@ -79,7 +80,8 @@ impl RegistryError {
 
     /// The pause that the registry asks for with `Retry-After`; at most an hour.
     pub fn retry_after(&self) -> Option<Duration> {
-        self.pause().filter(|pause| !pause.is_zero())
+        let Self::Refused { retry_after, .. } = self else { return None };
+        retry_after.filter(|pause| !pause.is_zero())
     }
 
     /// Whether the registry lacks the subject, version, schema or setting. A plain 404 means a wrong URL instead.
@@ -89,26 +91,20 @@ impl RegistryError {
 
     pub(crate) fn refused(status: StatusCode, headers: &HeaderMap, code: i32, words: &str) -> Self {
         // The message goes to terminals and logs.
-        let mut message = words.trim_end_matches('.').replace(char::is_control, " ");
-        if headers.contains_key(RETRY_AFTER) && Verdict::of(status, headers) == Verdict::Again {
-            let pause = retry_after(headers, io::Clock::System.now_ms()).unwrap_or_default();
-            message += &AROUND_PAUSE.join(&pause.as_millis().to_string());
-        } else {
-            // A registry can quote a schema, whose words must not pass for a pause.
-            message = message.replace(AROUND_PAUSE[0], &AROUND_PAUSE[0].replace(';', ","));
-        }
-        Self::Refused { status: status.as_u16(), code, message }
-    }
-
-    fn pause(&self) -> Option<Duration> {
-        let Self::Refused { message, .. } = self else { return None };
-        let (_, digits) = message.strip_suffix(AROUND_PAUSE[1])?.rsplit_once(AROUND_PAUSE[0])?;
-        digits.parse().ok().map(Duration::from_millis)
+        let message = words.trim_end_matches('.').replace(char::is_control, " ");
+        let retry_after = (headers.contains_key(RETRY_AFTER)
+            && Verdict::of(status, headers) == Verdict::Again)
+            .then(|| retry_after(headers, io::Clock::System.now_ms()).unwrap_or_default());
+        Self::Refused { status: status.as_u16(), code, message, retry_after }
     }
 
     pub(crate) fn setting(key: &str, reason: &dyn std::fmt::Display) -> Self {
         Self::Setting(format!("{key}: {reason}"))
     }
+}
+
+fn pause_text(pause: Option<Duration>) -> String {
+    pause.map_or_else(String::new, |pause| format!("; it asks for a pause of {} ms", pause.as_millis()))
 }
 
 impl From<SchemaError> for RegistryError {

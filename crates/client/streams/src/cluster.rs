@@ -87,5 +87,4 @@ where
     }
 }
 
-const NO_OFFSET: ClientError =
-    ClientError::Server { api: "ListOffsets", code: ErrorCode::OffsetNotAvailable };
+const NO_OFFSET: ClientError = ClientError::server("ListOffsets", ErrorCode::OffsetNotAvailable);

@@ -168,9 +168,5 @@ impl Batch for Fetched {
 
 /// The error of a reader that cannot continue without these records.
 pub(crate) fn corrupt(partition: &TopicPartition, records: &Unreadable) -> ClientError {
-    ClientError::CorruptRecords {
-        subject: partition.to_string(),
-        offset: records.first.0,
-        reason: records.reason.clone(),
-    }
+    ClientError::corrupt_records(partition.to_string(), records.first.0, records.reason.clone())
 }

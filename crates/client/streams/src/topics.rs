@@ -61,7 +61,7 @@ impl Topics {
         let (mut names, before) = (self.names().await?, self.current());
         for (name, code) in self.admin.client().refresh_topics(&names, AutoCreate::Forbidden).await? {
             if code != ErrorCode::UnknownTopicOrPartition {
-                let error = ClientError::Topic { subject: name.to_string(), code, message: None };
+                let error = ClientError::topic(name.to_string(), code, None);
                 return Err(error.with_missing_operation("READ"));
             }
             names.retain(|it| *it != name);
@@ -146,5 +146,5 @@ pub(crate) fn has_patterns(topology: &Topology) -> bool {
 /// A transient error for a topic that is gone, or has another id.
 pub(crate) fn deleted(topic: &str) -> ClientError {
     let message = Some("the topic was deleted while a task was using it".into());
-    ClientError::Topic { subject: topic.to_owned(), code: ErrorCode::UnknownTopicOrPartition, message }
+    ClientError::topic(topic.to_owned(), ErrorCode::UnknownTopicOrPartition, message)
 }

@@ -132,7 +132,7 @@ fn named(partition: &TopicPartition) -> String {
 /// An error of the consumer in kcat's words.
 fn failure(client: &NetworkClient, error: &ClientError) -> Stop {
     let partition = match error {
-        ClientError::NoOffset { partition: subject } | ClientError::Topic { subject, .. } => {
+        ClientError::NoOffset { partition: subject, .. } | ClientError::Topic { subject, .. } => {
             subject.rsplit_once('-')
         }
         _ => None,

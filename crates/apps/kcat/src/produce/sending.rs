@@ -187,7 +187,7 @@ impl<'a> Sending<'a> {
                 }
             }
         };
-        let late = ClientError::DeliveryTimeout { after: self.time_limit, last: String::new() };
+        let late = ClientError::delivery_timeout(self.time_limit, String::new());
         let found = timeout(self.time_limit, attempts).await.unwrap_or(Err(late));
         found.inspect_err(|error| self.missing_topic = Some((error.clone(), Instant::now())))
     }
@@ -197,7 +197,7 @@ impl<'a> Sending<'a> {
 pub(super) fn cause(error: TransactionError) -> ClientError {
     match error {
         TransactionError::Abortable(error) | TransactionError::Fatal(error) => error,
-        TransactionError::Unfinished { what, after } => ClientError::CallTimeout { what, after },
+        TransactionError::Unfinished { what, after } => ClientError::call_timeout(what, after),
     }
 }
 

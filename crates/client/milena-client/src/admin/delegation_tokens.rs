@@ -239,9 +239,11 @@ fn period_ms(period: Option<Duration>) -> i64 {
 }
 
 fn decoded(hmac: &Secret) -> Result<Bytes, ClientError> {
-    base64::decode_optional_padding(hmac.reveal()).map(Bytes::from).ok_or_else(|| ClientError::Topic {
-        subject: "delegation token".to_owned(),
-        code: ErrorCode::DelegationTokenNotFound,
-        message: Some("the HMAC is not in Base64".to_owned()),
+    base64::decode_optional_padding(hmac.reveal()).map(Bytes::from).ok_or_else(|| {
+        ClientError::topic(
+            "delegation token".to_owned(),
+            ErrorCode::DelegationTokenNotFound,
+            Some("the HMAC is not in Base64".to_owned()),
+        )
     })
 }

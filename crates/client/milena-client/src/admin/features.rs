@@ -179,7 +179,7 @@ impl Admin {
         if answer.error_code != 0 {
             let code = error_code(answer.error_code);
             let subject = UpdateFeaturesRequest::API.to_owned();
-            return Err(ClientError::Topic { subject, code, message: answer.error_message });
+            return Err(ClientError::topic(subject, code, answer.error_message));
         }
         let mut outcomes: Outcomes<String, ()> = updates.keys().map(|name| (name.clone(), Ok(()))).collect();
         for result in answer.results {

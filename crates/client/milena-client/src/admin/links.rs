@@ -83,7 +83,7 @@ impl Admin {
                         _ => "ALTER",
                     };
                     let subject = format!("link {}", request.name).trim_end().to_owned();
-                    return Err(ClientError::Topic { subject, code, message: response.error_message }
+                    return Err(ClientError::topic(subject, code, response.error_message)
                         .with_missing_operation(operation));
                 }
                 (answer, _) => return answer,

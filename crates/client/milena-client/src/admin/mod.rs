@@ -188,10 +188,7 @@ pub(crate) fn outcome(
 ) -> Result<(), ClientError> {
     match error_code(code) {
         ErrorCode::None => Ok(()),
-        code => {
-            Err(ClientError::Topic { subject: subject.to_owned(), code, message }
-                .with_missing_operation(right))
-        }
+        code => Err(ClientError::topic(subject.to_owned(), code, message).with_missing_operation(right)),
     }
 }
 

@@ -159,9 +159,8 @@ impl Admin {
         let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
         whole(DescribeQuorumRequest::API, answer.error_code)?;
         let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next();
-        let partition = partition.ok_or_else(|| ClientError::Malformed {
-            api: DescribeQuorumRequest::API,
-            reason: "no answer for the metadata log".to_owned(),
+        let partition = partition.ok_or_else(|| {
+            ClientError::malformed(DescribeQuorumRequest::API, "no answer for the metadata log".to_owned())
         })?;
         outcome(METADATA_TOPIC, partition.error_code, partition.error_message.clone(), "DESCRIBE")?;
         Ok((partition, answer.nodes))

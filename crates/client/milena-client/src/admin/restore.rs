@@ -159,10 +159,10 @@ impl Admin {
                 ClientError::Disconnected { address, .. } | ClientError::NotMilena { address }
                     if !request.job_id.is_zero() =>
                 {
-                    ClientError::Disconnected {
+                    ClientError::disconnected(
                         address,
-                        reason: "the job may be unfinished, and can be repeated".to_owned(),
-                    }
+                        "the job may be unfinished, and can be repeated".to_owned(),
+                    )
                 }
                 error => error,
             })?;
@@ -179,11 +179,11 @@ impl Admin {
     async fn require_archive(&self, node: NodeId) -> Result<(), ClientError> {
         match self.call_backup(node, &BackupRequest::default()).await?.retention_ms {
             0.. => Ok(()),
-            _ => Err(ClientError::Topic {
-                subject: format!("node {node}"),
-                code: ErrorCode::UnsupportedVersion,
-                message: Some("it is an older Milena, which cannot do this; upgrade it".to_owned()),
-            }),
+            _ => Err(ClientError::topic(
+                format!("node {node}"),
+                ErrorCode::UnsupportedVersion,
+                Some("it is an older Milena, which cannot do this; upgrade it".to_owned()),
+            )),
         }
     }
 }

@@ -229,9 +229,11 @@ fn add(
 
 /// A random salt of 16 bytes.
 fn salt() -> Result<[u8; 16], ClientError> {
-    let failed = |error: std::io::Error| ClientError::Malformed {
-        api: AlterUserScramCredentialsRequest::API,
-        reason: format!("the system has no random numbers for a salt: {error}"),
+    let failed = |error: std::io::Error| {
+        ClientError::malformed(
+            AlterUserScramCredentialsRequest::API,
+            format!("the system has no random numbers for a salt: {error}"),
+        )
     };
     io::Entropy::from_system().map(|entropy| entropy.bytes16()).map_err(failed)
 }

@@ -279,7 +279,7 @@ pub(super) async fn call_private<R: Call, F: Future<Output = Result<Arc<BrokerCo
 }
 
 fn refused(subject: &str, code: ErrorCode, message: Option<String>) -> ClientError {
-    ClientError::Topic { subject: subject.to_owned(), code, message }.with_missing_operation("DESCRIBE")
+    ClientError::topic(subject.to_owned(), code, message).with_missing_operation("DESCRIBE")
 }
 
 fn report(answer: WhyResponse) -> Result<Report, ClientError> {
@@ -312,7 +312,7 @@ fn fact(fact: Fact) -> Result<waits::Fact, ClientError> {
         FactValue::LIST => FactValue::List(fact.texts),
         unknown => {
             let reason = format!("{} has a value of the unknown type {unknown}", fact.name);
-            return Err(ClientError::Malformed { api: "Why", reason });
+            return Err(ClientError::malformed("Why", reason));
         }
     };
     Ok(waits::Fact { name: fact.name.into(), value })

@@ -102,10 +102,10 @@ pub(crate) async fn begin(
 /// was.
 fn unsent(error: ClientError) -> ClientError {
     match error {
-        ClientError::Disconnected { address, reason } => ClientError::Unreachable { address, reason },
+        ClientError::Disconnected { address, reason, .. } => ClientError::unreachable(address, reason),
         ClientError::Timeout { address, api, after } => {
             let reason = format!("{api} was not answered within {} ms", after.as_millis());
-            ClientError::Unreachable { address, reason }
+            ClientError::unreachable(address, reason)
         }
         error => error,
     }

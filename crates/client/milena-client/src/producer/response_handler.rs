@@ -52,11 +52,11 @@ impl ResponseHandler<'_> {
                 }
                 Some(PartitionAnswer { code, message, .. }) => {
                     let subject = batch.partition.to_string();
-                    self.handle_failure(batch, ClientError::Topic { subject, code, message });
+                    self.handle_failure(batch, ClientError::topic(subject, code, message));
                 }
                 None => {
                     let reason = format!("no answer for {}", batch.partition);
-                    self.handle_failure(batch, ClientError::Malformed { api: "Produce", reason });
+                    self.handle_failure(batch, ClientError::malformed("Produce", reason));
                 }
             }
         }

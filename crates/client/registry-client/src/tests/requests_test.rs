@@ -111,7 +111,9 @@ async fn a_request_is_repeated_if_it_can_succeed_and_never_before_the_registry_a
             &registry.url,
             &[("max.retries", "1"), ("retries.wait.ms", "0"), ("http.read.timeout.ms", "600000")],
         );
-        let error = client.subjects(Deleted::Hidden).await.unwrap_err();
+        let mut error = client.subjects(Deleted::Hidden).await.unwrap_err();
+        let RegistryError::Refused { message, .. } = &mut error else { panic!("{error}") };
+        *message = "the message does not count; it asks for a pause of 1 ms".into();
         let pause_seconds = error.retry_after().map(|pause| pause.as_secs());
         assert_eq!((registry.count(), error.is_passing(), pause_seconds), expected, "{error}");
     }

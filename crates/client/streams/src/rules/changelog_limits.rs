@@ -90,7 +90,7 @@ mod tests {
             (ErrorCode::InvalidTimestamp, [(9, 11), (9, 10), (1, 9)]),
         ] {
             let mut limits = ChangelogLimits::default();
-            let error = ClientError::Server { api: "Produce", code };
+            let error = ClientError::server("Produce", code);
             assert_eq!(
                 [refused, worse].map(|it| limits.learn("a", record(it), &error, now, 50)),
                 [true, false]

@@ -53,7 +53,7 @@ impl RangeReader {
     #[io::boxed]
     pub async fn next(&mut self) -> Result<Option<PartitionRecords>, ClientError> {
         while !self.unread.is_empty() {
-            let late = ClientError::CallTimeout { what: "reading records", after: self.time_limit };
+            let late = ClientError::call_timeout("reading records", self.time_limit);
             match timeout(self.time_limit, self.consumer.poll()).await.map_err(|_| late)? {
                 Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
                     self.skip_deleted().await?

@@ -42,6 +42,6 @@ pub(super) async fn as_classic_member(takeover: &Takeover) -> Result<(), ClientE
     match state {
         Some(Membership::Assigned { .. }) => Ok(()),
         Some(Membership::Failing(error)) => Err(error),
-        _ => Err(ClientError::CallTimeout { what: "joining the group", after: consumer.default_api_timeout }),
+        _ => Err(ClientError::call_timeout("joining the group", consumer.default_api_timeout)),
     }
 }

@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_broker_without_the_api_has_no_streams_groups() {
-        let error = ClientError::UnsupportedApi { address: "old:9092".into(), api: "StreamsGroupHeartbeat" };
+        let error = ClientError::unsupported_api("old:9092".into(), "StreamsGroupHeartbeat");
         assert!(matches!(ended(&MembershipEnd::Failed(error)), Fault::Fatal(StreamsError::NoStreamsGroups)));
     }
 }

@@ -96,7 +96,7 @@ impl<'a> Sink<'a> {
         let size = BatchBuilder::record_size(i64::MAX, i32::MAX, record.key, record.value, headers);
         let limit = config.max_request_size.min(config.buffer_memory);
         if size > limit {
-            return Err(format!("{}: {}", to.topic, ClientError::RecordTooLarge { size, limit }).into());
+            return Err(format!("{}: {}", to.topic, ClientError::record_too_large(size, limit)).into());
         }
         Ok(Measures { bytes: size, timestamp: record.timestamp })
     }

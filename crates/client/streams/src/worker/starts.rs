@@ -39,7 +39,7 @@ pub(super) async fn find(
     if missing.is_some() || partitions.is_empty() {
         let subject =
             missing.map_or_else(|| format!("the inputs of the task {id}"), |it| it.name.to_string());
-        return Err(ClientError::Topic { subject, code: ErrorCode::UnknownTopicOrPartition, message: None });
+        return Err(ClientError::topic(subject, ErrorCode::UnknownTopicOrPartition, None));
     }
     // The coordinator answers only when no transaction has offsets pending for the partitions (KIP-447).
     let (mut offsets, mut starts) = (consumer.committed(&partitions).await?, Vec::new());
@@ -74,7 +74,7 @@ async fn start(
             let since_ms = io::Clock::System.now_ms() - age.as_millis().try_into().unwrap_or(i64::MAX);
             cluster::offset(&shared.admin, &partition, OffsetSpec::Timestamp(since_ms.max(0))).await?
         }
-        OffsetReset::Fail => return Err(ClientError::NoOffset { partition: partition.to_string() }),
+        OffsetReset::Fail => return Err(ClientError::no_offset(partition.to_string())),
     };
     let offset = offset.unwrap_or(extent.end);
     if let Some(committed) = committed {

@@ -47,9 +47,8 @@ impl<'a> Tasks<'a> {
     pub fn assign(&mut self, target: &StreamsAssignment) -> Result<(), Fault> {
         let Worker { shared, restores, .. } = self.worker;
         let roles = lifecycle::roles(target, |id| shared.topology.describe().subtopology(id).is_some())
-            .map_err(|task| ClientError::Malformed {
-                api: "StreamsGroupHeartbeat",
-                reason: format!("there is no task {task}"),
+            .map_err(|task| {
+                ClientError::malformed("StreamsGroupHeartbeat", format!("there is no task {task}"))
             })?;
         self.roles.retain(|id, _| !self.outdated.contains(id));
         let [to_close, to_open] = lifecycle::changes(&self.roles, &roles);

@@ -277,7 +277,7 @@ impl Printer {
         while self.wants_more() {
             let polled = match timeout {
                 Some(after) => {
-                    let late = ClientError::CallTimeout { what: "poll", after };
+                    let late = ClientError::call_timeout("poll", after);
                     tokio::time::timeout(after, consumer.poll()).await.unwrap_or(Err(late))
                 }
                 None => consumer.poll().await,

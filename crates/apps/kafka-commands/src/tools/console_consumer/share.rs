@@ -107,7 +107,7 @@ impl Printer {
         timeout: Duration,
     ) -> Outcome {
         while self.wants_more() {
-            let late = ClientError::CallTimeout { what: "poll", after: timeout };
+            let late = ClientError::call_timeout("poll", timeout);
             let polled = tokio::time::timeout(timeout, consumer.poll()).await.unwrap_or(Err(late));
             let Ok(records) = polled.inspect_err(report) else { break };
             let mut text = Vec::new();

@@ -68,14 +68,10 @@ pub(super) fn group_outcome(
 
 /// The error if a response has no entry for the group.
 pub(super) fn not_answered(api: &'static str, group: &str) -> ClientError {
-    ClientError::Malformed { api, reason: format!("no answer for the group {group}") }
+    ClientError::malformed(api, format!("no answer for the group {group}"))
 }
 
 /// The error if the group does not exist.
 pub(super) fn no_such_group(group: &str) -> ClientError {
-    ClientError::Topic {
-        subject: ErrorSubject::Group(group).to_string(),
-        code: ErrorCode::GroupIdNotFound,
-        message: None,
-    }
+    ClientError::topic(ErrorSubject::Group(group).to_string(), ErrorCode::GroupIdNotFound, None)
 }

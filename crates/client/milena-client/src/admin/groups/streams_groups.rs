@@ -113,7 +113,7 @@ impl Admin {
                 found.topology_description_status,
                 found.topology_description.map(|it| *it),
             )
-            .map_err(|reason| ClientError::Malformed { api: API, reason })?,
+            .map_err(|reason| ClientError::malformed(API, reason))?,
             authorized_operations: u32::try_from(found.authorized_operations).ok(),
         }))
     }

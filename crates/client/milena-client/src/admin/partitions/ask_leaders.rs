@@ -140,7 +140,7 @@ impl Admin {
 }
 
 fn unanswered<R: Call>(partition: &TopicPartition) -> ClientError {
-    ClientError::Malformed { api: R::API, reason: format!("no answer for {partition}") }
+    ClientError::malformed(R::API, format!("no answer for {partition}"))
 }
 
 fn is_passing(error: &ClientError) -> bool {

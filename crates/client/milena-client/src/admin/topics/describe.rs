@@ -194,10 +194,10 @@ impl Admin {
                 (&last.topic_name, last.partition_index) < (&next.topic_name, next.partition_index)
             });
             if !moved {
-                return Err(ClientError::Malformed {
-                    api: "DescribeTopicPartitions",
-                    reason: "its pages do not advance".to_owned(),
-                });
+                return Err(ClientError::malformed(
+                    "DescribeTopicPartitions",
+                    "its pages do not advance".to_owned(),
+                ));
             }
             request.cursor = Some(Box::new(Cursor {
                 topic_name: next.topic_name,

@@ -57,7 +57,7 @@ impl TopicPages {
         let last = self.request.cursor.as_ref().map(|last| (&last.topic_name, last.partition_index));
         if last >= Some((&topic_name, partition_index)) {
             let reason = "its pages do not advance".to_owned();
-            return Err(ClientError::Malformed { api: "DescribeTopicPartitions", reason });
+            return Err(ClientError::malformed("DescribeTopicPartitions", reason));
         }
         self.begun = topics.pop_if(|topic| topic.name == topic_name);
         self.request.cursor = Some(Box::new(Cursor { topic_name, partition_index, ..Cursor::default() }));

@@ -84,9 +84,8 @@ impl Admin {
         };
         let newest = DescribeTransactionsRequest::MAX_VERSION;
         let answer = self.ask_coordinator_of(of, &request, newest, first_error).await?;
-        let found = answer.transaction_states.into_iter().next().ok_or_else(|| ClientError::Malformed {
-            api: DescribeTransactionsRequest::API,
-            reason: format!("no answer for the {of}"),
+        let found = answer.transaction_states.into_iter().next().ok_or_else(|| {
+            ClientError::malformed(DescribeTransactionsRequest::API, format!("no answer for the {of}"))
         })?;
         Ok(match outcome(&of.to_string(), found.error_code, None, "DESCRIBE") {
             Ok(()) => Ok(description(found, self.coordinator(of).await?)),

@@ -94,11 +94,11 @@ impl MembershipMachine {
         self.pause = (self.pause * 2).max(PAUSE_MIN);
         match answer {
             Ok(answer) if answer.error_code == 0 => self.accepted(answer),
-            Ok(answer) => self.failed(ClientError::Topic {
-                subject: ErrorSubject::Group(&self.config.group_id).to_string(),
-                code: error_code(answer.error_code),
-                message: answer.error_message,
-            }),
+            Ok(answer) => self.failed(ClientError::topic(
+                ErrorSubject::Group(&self.config.group_id).to_string(),
+                error_code(answer.error_code),
+                answer.error_message,
+            )),
             Err(error) => self.failed(error),
         }
     }

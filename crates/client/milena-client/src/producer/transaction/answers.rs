@@ -190,9 +190,7 @@ impl TransactionMachine {
                 ClientError::CommitFailed { code: *code }
             }
             Some((partition, code)) => topic_error(&partition.to_string(), *code),
-            None => {
-                ClientError::Malformed { api: "TxnOffsetCommit", reason: "partitions are missing".to_owned() }
-            }
+            None => ClientError::malformed("TxnOffsetCommit", "partitions are missing".to_owned()),
         };
         self.call_failed(error, Whose::Group, now);
     }
@@ -290,8 +288,8 @@ fn fenced(error: ClientError) -> ClientError {
         ClientError::Server { api, code: ErrorCode::InvalidProducerEpoch } => {
             ClientError::Server { api, code: ErrorCode::ProducerFenced }
         }
-        ClientError::Topic { subject, code: ErrorCode::InvalidProducerEpoch, message } => {
-            ClientError::Topic { subject, code: ErrorCode::ProducerFenced, message }
+        ClientError::Topic { subject, code: ErrorCode::InvalidProducerEpoch, message, .. } => {
+            ClientError::topic(subject, ErrorCode::ProducerFenced, message)
         }
         error => error,
     }

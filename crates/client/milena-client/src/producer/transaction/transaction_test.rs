@@ -242,7 +242,7 @@ async fn an_abort_waits_until_it_is_known_what_the_coordinator_has_heard() {
     assert_eq!(play.asked(), "add partitions");
     play.machine.abort();
     let address = "one:1".to_owned();
-    let lost = ClientError::Disconnected { address, reason: "a test".to_owned() };
+    let lost = ClientError::disconnected(address, "a test".to_owned());
     play.machine.handle(TransactionAnswer::AddPartitions(Err(lost.clone())), play.now);
     play.waits(100);
     assert_eq!(play.goes_on(), ["find", "add partitions", "abort"]);

@@ -87,19 +87,17 @@ impl Driver<'_> {
         *self.seat.member_id.lock() = identity.member_id.clone();
         let joined = joined?;
         if !self.state.holding.lock().joined(joined.generation) {
-            return Err(ClientError::Server { api: "JoinGroup", code: ErrorCode::IllegalGeneration });
+            return Err(ClientError::server("JoinGroup", ErrorCode::IllegalGeneration));
         }
         identity.generation_id = joined.generation;
         *self.state.identity.lock() = identity.clone();
         let assigned = coordinator.sync(&identity, plan.assign(joined.members, self.seat.limits)).await?;
-        let assignment =
-            assigned.and_then(messages::decode_assignment).ok_or_else(|| ClientError::Malformed {
-                api: "SyncGroup",
-                reason: format!(
-                    "the leader of the group {} is no instance of this application",
-                    identity.group_id
-                ),
-            })?;
+        let assignment = assigned.and_then(messages::decode_assignment).ok_or_else(|| {
+            ClientError::malformed(
+                "SyncGroup",
+                format!("the leader of the group {} is no instance of this application", identity.group_id),
+            )
+        })?;
         self.led_plan = joined.is_leader.then_some(assignment.plan);
         // A static member gets the assignment of its last run, in which it may have had another endpoint.
         let is_unlisted = |own| assignment.endpoints.iter().all(|(endpoint, _)| endpoint != own);

@@ -84,7 +84,7 @@ async fn an_automatic_commit_that_fails_is_repeated_after_the_backoff() {
     let mut play = Play::new();
     play.machine.poll_began(play.now);
     let (id, _) = play.commit_after(Duration::from_secs(5)).expect("the interval has passed");
-    let lost = ClientError::Disconnected { address: "one:1".to_owned(), reason: "closed".to_owned() };
+    let lost = ClientError::disconnected("one:1".to_owned(), "closed".to_owned());
     play.is_answered(id, Err(lost));
     assert!(play.commit_after(Duration::ZERO).is_none());
     assert!(play.commit_after(Duration::from_millis(99)).is_none());
@@ -117,7 +117,7 @@ async fn another_try_does_not_set_back_what_a_later_commit_has_set() {
     let (first, _) = play.commit_after(Duration::ZERO).expect("it is sent");
     play.machine.commit([at(0, 20)].into(), Some(until), None);
     let (second, _) = play.commit_after(Duration::ZERO).expect("it does not wait");
-    let lost = ClientError::Disconnected { address: "one:1".to_owned(), reason: "closed".to_owned() };
+    let lost = ClientError::disconnected("one:1".to_owned(), "closed".to_owned());
     play.is_answered(first, Err(lost));
     assert!(play.commit_after(Duration::from_secs(1)).is_none(), "the later one may still be set");
     play.is_answered(second, Ok(OffsetCommitResponse::default()));

@@ -144,7 +144,7 @@ impl GroupMember {
             ErrorCode::None => Ok(answer),
             code => {
                 let subject = ErrorSubject::Group(&self.config.group_id).to_string();
-                Err(ClientError::Topic { subject, code, message: answer.error_message })
+                Err(ClientError::topic(subject, code, answer.error_message))
             }
         });
         let answer = match answer {

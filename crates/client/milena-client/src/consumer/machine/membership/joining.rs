@@ -84,7 +84,7 @@ impl ClassicMembership<'_> {
         };
         let Some(assignor) = joined.protocol_name.as_deref().and_then(Assignor::by_name) else {
             let reason = format!("a strategy that was not offered: {:?}", joined.protocol_name);
-            return self.join_failed(ClientError::Malformed { api: "JoinGroup", reason }, now);
+            return self.join_failed(ClientError::malformed("JoinGroup", reason), now);
         };
         let members = std::mem::take(&mut self.rebalance.members);
         let assignment =
@@ -143,7 +143,7 @@ fn subscriptions(members: Vec<JoinGroupResponseMember>) -> Result<Members, Clien
             }
             Err(error) => {
                 let reason = format!("the subscription of {}: {error}", member.member_id);
-                Err(ClientError::Malformed { api: "JoinGroup", reason })
+                Err(ClientError::malformed("JoinGroup", reason))
             }
         });
     decoded.collect()
@@ -156,5 +156,5 @@ fn topics_of(members: &Members) -> BTreeSet<TopicName> {
 /// The partitions in a SyncGroup response.
 fn partitions(assignment: Bytes) -> Result<Vec<TopicPartition>, ClientError> {
     consumer_protocol::decode_assignment(assignment)
-        .map_err(|error| ClientError::Malformed { api: "SyncGroup", reason: error.to_string() })
+        .map_err(|error| ClientError::malformed("SyncGroup", error.to_string()))
 }

@@ -460,7 +460,7 @@ async fn without_a_coordinator_what_is_tried_once_is_over() {
     let mut play = Play::member(eager(), &[0]);
     play.now += millis(3000);
     let CoordinatorCall::Heartbeat { attempt, .. } = play.call() else { panic!("no heartbeat") };
-    let gone = ClientError::Unreachable { address: "one:1".to_owned(), reason: "a test".to_owned() };
+    let gone = ClientError::unreachable("one:1".to_owned(), "a test".to_owned());
     play.tell(Event::Heartbeat { attempt, answer: Err(gone.clone()) });
     let (told, mut outcome) = tokio::sync::oneshot::channel();
     let offsets = [(partitions(&[0])[0].clone(), OffsetAndMetadata::at(Offset(3)))].into();
