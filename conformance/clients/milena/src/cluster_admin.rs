@@ -117,7 +117,7 @@ pub async fn answer(step: &Step<'_>) -> Result<Value, ClientError> {
             let node = NodeId(step.number("node") as i32);
             let place = [step.place()];
             let directories = admin.describe_log_dirs(node, ReplicaFilter::Of(&place)).await?;
-            let all = admin.describe_log_dirs(node, ReplicaFilter::Everyones).await?;
+            let all = admin.describe_log_dirs(node, ReplicaFilter::All).await?;
             let holds =
                 |partitions: &[(TopicPartition, _)]| partitions.iter().any(|(held, _)| *held == place[0]);
             let told = directories.iter().zip(&all).map(|(directory, whole)| {

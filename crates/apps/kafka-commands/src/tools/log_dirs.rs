@@ -48,7 +48,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         say!("Querying brokers for log directories information");
         let mut brokers = Vec::new();
         for broker in &asked {
-            let directories = admin.describe_log_dirs(*broker, ReplicaFilter::ALL).await?;
+            let directories = admin.describe_log_dirs(*broker, ReplicaFilter::All).await?;
             let directories = joined(directories.iter().map(|it| directory(it, &topics)), ",");
             brokers.push(format!(r#"{{"broker":{broker},"logDirs":[{directories}]}}"#));
         }

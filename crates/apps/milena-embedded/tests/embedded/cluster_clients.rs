@@ -86,7 +86,7 @@ async fn what_is_asked_of_all_nodes_is_told_of_those_that_answer() {
     let filter = TransactionsFilter::default();
     let ids = in_time(admin.list_transactions_by_broker(&filter)).await.expect("answered");
     told(ids.into_iter().map(|(node, listed)| (node, listed.is_ok())).collect());
-    let directories = in_time(admin.describe_log_dirs_by_broker(ReplicaFilter::ALL)).await.expect("answered");
+    let directories = in_time(admin.describe_log_dirs_by_broker(ReplicaFilter::All)).await.expect("answered");
     told(directories.into_iter().map(|(node, listed)| (node, listed.is_ok())).collect());
     check_offsets_without(NodeId(1), &cluster, &topic).await;
 }

@@ -48,14 +48,9 @@ pub struct ReplicaDescription {
 #[derive(Clone, Copy, Debug)]
 pub enum ReplicaFilter<'a> {
     /// The replicas of all partitions.
-    Everyones,
+    All,
     /// The replicas of these partitions.
     Of(&'a [TopicPartition]),
-}
-
-impl ReplicaFilter<'_> {
-    /// The replicas of all partitions.
-    pub const ALL: Self = Self::Everyones;
 }
 
 impl Admin {
@@ -86,7 +81,7 @@ impl Admin {
     ///     # let node = embedded::Milena::builder().start()?;
     ///     # let servers = node.bootstrap();
     ///     let admin = Admin::builder(servers).build()?;
-    ///     for (broker, directories) in admin.describe_log_dirs_by_broker(ReplicaFilter::ALL).await? {
+    ///     for (broker, directories) in admin.describe_log_dirs_by_broker(ReplicaFilter::All).await? {
     ///         for directory in directories? {
     ///             println!("broker {broker}: {} has {} replicas", directory.path, directory.partitions.len());
     ///         }
@@ -122,7 +117,7 @@ impl Admin {
 
 fn request(filter: ReplicaFilter<'_>) -> DescribeLogDirsRequest {
     let topics = match filter {
-        ReplicaFilter::Everyones => None,
+        ReplicaFilter::All => None,
         ReplicaFilter::Of(partitions) => {
             let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
             for partition in partitions {

@@ -124,7 +124,7 @@ pub(super) async fn logs(
     let running = admin.client().metadata().nodes;
     let mut logs = Vec::new();
     for broker in brokers.into_iter().filter(|broker| running.contains_key(broker)) {
-        for directory in admin.describe_log_dirs(broker, ReplicaFilter::ALL).await? {
+        for directory in admin.describe_log_dirs(broker, ReplicaFilter::All).await? {
             logs.extend(
                 directory
                     .partitions
