@@ -14,6 +14,7 @@ use terminal::failure::Failure;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
+use types::Backoff;
 
 use crate::api::{Api, Phase};
 use crate::election::{Election, Role};
@@ -22,6 +23,7 @@ use crate::term::{Arrivals, Term};
 
 /// Longer than a heartbeat, so that a fenced server learns that it is no longer active before it fences its successor.
 const RETRY_TIME: Duration = Duration::from_secs(2);
+const BACKOFF: Backoff = Backoff { first: Duration::from_millis(20), max: RETRY_TIME };
 
 /// Runs a server until `stop` is ready. It waits for brokers without end.
 ///
@@ -176,7 +178,7 @@ async fn follow(
     phase: &watch::Sender<Phase>,
     arrivals: &mut Arrivals,
 ) -> Result<Infallible, Fault> {
-    let (mut pause, mut reported) = (Duration::from_millis(20), String::new());
+    let (mut pause, mut reported) = (BACKOFF.first, String::new());
     loop {
         let fault = match election.role() {
             Role::Active(member) => {
@@ -228,6 +230,6 @@ async fn follow(
         }
         phase.send_replace(Phase::Starting(fault.cause));
         sleep(pause).await;
-        pause = RETRY_TIME.min(pause * 2);
+        pause = BACKOFF.after(pause);
     }
 }

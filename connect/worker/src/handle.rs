@@ -10,7 +10,7 @@ use connect_model::topics::State;
 use connector::{Fault, Notices};
 use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
-use types::Mutex;
+use types::{Backoff, Mutex};
 
 use crate::definition::Definition;
 use crate::settings::Secrets;
@@ -185,9 +185,9 @@ impl Handle {
             shown.cause = format!("{} (it asks for a pause of {} s)", fault.cause, asked.as_secs());
         }
         self.set_fault(&shown);
-        let delay = first.saturating_mul(1 << *failures);
-        *failures = (*failures + 1).min(20);
-        delay.min(max).max(asked)
+        let delay = Backoff { first, max }.delay(*failures);
+        *failures = failures.saturating_add(1);
+        delay.max(asked)
     }
 
     pub(crate) fn add(&self, counter: Counter, count: usize) {

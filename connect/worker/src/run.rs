@@ -1,7 +1,6 @@
 //! The start and the end of a worker.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use bus::Sighting;
 use client::NetworkClient;
@@ -14,6 +13,7 @@ use terminal::failure::Failure;
 use terminal::loggers::LogFilter;
 use tokio::sync::watch;
 use tokio::time::sleep;
+use types::Backoff;
 
 use crate::changes::{NewConnector, Precondition};
 use crate::loggers::Levels;
@@ -23,7 +23,7 @@ use crate::supervisor::supervise;
 use crate::topics::Readers;
 use crate::worker::{Health, Worker};
 
-const RETRY_TIME_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 
 /// Runs a worker until `stop` is ready. It creates `connectors`, or replaces their settings. It waits for brokers without end.
 ///
@@ -104,7 +104,7 @@ async fn open(
     catalog: Arc<Catalog>,
     phase: &watch::Sender<Phase>,
 ) -> Result<(Arc<Worker>, Readers), Fault> {
-    let (mut pause, mut reported) = (Duration::from_millis(20), None);
+    let (mut pause, mut reported) = (BACKOFF.first, None);
     loop {
         let cause = match Box::pin(Worker::open(settings.clone(), catalog.clone())).await {
             Err(Fault { cause, remedy: None, .. }) => cause,
@@ -114,12 +114,12 @@ async fn open(
             }
         };
         // A topic that was just created needs a moment, which is not worth a warning.
-        if pause == RETRY_TIME_MAX && reported.replace(cause.clone()).as_ref() != Some(&cause) {
+        if pause == BACKOFF.max && reported.replace(cause.clone()).as_ref() != Some(&cause) {
             tracing::warn!(cause, "the worker waits for its cluster");
         }
         phase.send_replace(Phase::Starting(cause));
         sleep(pause).await;
-        pause = RETRY_TIME_MAX.min(pause * 2);
+        pause = BACKOFF.after(pause);
     }
 }
 
@@ -160,7 +160,7 @@ async fn begin(
     for connector in connectors {
         while let Some(Sighting::Awaited(cause)) = worker.registry_of(&connector.config).await {
             phase.send_replace(Phase::Starting(cause));
-            sleep(RETRY_TIME_MAX).await;
+            sleep(BACKOFF.max).await;
         }
         let is_written = || {
             worker

@@ -4,6 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use types::Backoff;
+
 use crate::event::{Event, Failure};
 use crate::model::{Order, TroubleKind, Webhook};
 use crate::settings::Delays;
@@ -13,7 +15,7 @@ const EVENTS_MAX: usize = 1000;
 const SPAN_MAX: i64 = 100_000;
 /// So many different events must fail in a row before the target counts as down.
 const FAILURES_UNTIL_DOWN: usize = 5;
-const PAUSE_MS_MAX: i64 = 300_000;
+const BACKOFF: Backoff = Backoff::from_millis(1_000, 300_000);
 /// A late timer may be made up for, so that high rates are reached.
 const RATE_SLACK_MS: f64 = 10.0;
 
@@ -156,7 +158,7 @@ impl Window {
         slot.event.ticket.attempts += 1;
         let ticket = &slot.event.ticket;
         let pause =
-            |failures: u32| (1000 << failures.min(9)).min(PAUSE_MS_MAX) * (1024 - i64::from(random)) / 1024;
+            |failures: u32| BACKOFF.delay(failures).as_millis() as i64 * (1024 - i64::from(random)) / 1024;
         match answer {
             Answer::Delivered => {
                 self.note_life();

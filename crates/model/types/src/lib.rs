@@ -3,6 +3,7 @@
 //! *Invariant:* no IO, no clock, no randomness; this crate depends on no other crate of the project.
 
 mod append;
+mod backoff;
 pub mod base64;
 pub mod calendar;
 mod durability;
@@ -28,6 +29,7 @@ mod transaction_version;
 mod uuid;
 
 pub use append::{AppendOrigin, TimestampType};
+pub use backoff::Backoff;
 pub use durability::ReplicaDurability;
 pub use error_code::ErrorCode;
 pub use iso_duration::parse_iso_duration;

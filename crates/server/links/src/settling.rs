@@ -2,14 +2,13 @@
 //! source.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use linking::PARTITIONS_MAX;
 use metadata::{MetadataImage, PartitionImage};
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic, LinkChange};
 use tokio::time::sleep;
-use types::PartitionIndex;
+use types::{Backoff, PartitionIndex};
 
 use crate::Links;
 use crate::link::Link;
@@ -17,8 +16,7 @@ use crate::mirror::{Mirror, mirrors};
 use crate::refusal::Refusal;
 use crate::replicas::Reports;
 
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
-const PAUSE_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 
 /// Runs until the link is deleted.
 pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
@@ -30,13 +28,13 @@ pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
     };
     while exists() {
         links.broker.metadata().until(|| has_work() || !exists()).await;
-        let mut pause = FIRST_PAUSE;
+        let mut pause = BACKOFF.first;
         while has_work() {
             if let Err(error) = settle(&links, &link).await {
                 tracing::warn!(link = link.name, %error, "a stop or a cut is not complete yet");
             }
             sleep(pause).await;
-            pause = pause.saturating_mul(2).min(PAUSE_MAX);
+            pause = BACKOFF.after(pause);
         }
         link.unsettled.lock().take();
     }

@@ -6,13 +6,14 @@ use std::time::Duration;
 use audit::Destination;
 use io::BoxFuture;
 use tokio::time::sleep;
+use types::Backoff;
 
 use crate::trail::Shared;
 
 /// After a small batch, so that a flood does not cause a sync for each event.
 const GATHERING: Duration = Duration::from_millis(20);
 const SMALL_BATCH_BYTES: usize = 64 << 10;
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff { first: GATHERING, max: Duration::from_secs(1) };
 
 /// The failure in a row that is logged. Earlier ones are usual while a topic is created or gets a new leader.
 const LOGGED_FAILURE: u64 = 8;
@@ -32,14 +33,14 @@ pub(crate) async fn run(shared: Arc<Shared>, destination: Destination, mut write
             shared.lines_added[destination as usize].notified().await;
             continue;
         }
-        let (mut pause, mut failures) = (GATHERING, 0);
+        let (mut pause, mut failures) = (BACKOFF.first, 0);
         while let Err(reason) = writer.write(&lines).await {
             failures += 1;
             if failures == LOGGED_FAILURE {
                 tracing::warn!(to = destination.name(), %reason, "the audit trail cannot be written");
             }
             sleep(pause).await;
-            pause = RETRY_PAUSE_MAX.min(pause * 2);
+            pause = BACKOFF.after(pause);
         }
         if failures >= LOGGED_FAILURE {
             tracing::info!(to = destination.name(), "the audit trail is written again");

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use types::Backoff;
 
 use crate::request::ServiceError;
 
@@ -20,7 +21,8 @@ impl Retry {
         F: Future<Output = Result<T, ServiceError>>,
     {
         let end = Instant::now() + self.pause_max;
-        let mut pause = self.pause.max(Duration::from_millis(1));
+        let backoff = Backoff { first: self.pause.max(Duration::from_millis(1)), max: self.pause_max };
+        let mut pause = backoff.first;
         loop {
             let result = attempt().await;
             let left = end.saturating_duration_since(Instant::now());
@@ -31,7 +33,7 @@ impl Retry {
                 _ => return result,
             }
             sleep(pause.min(left)).await;
-            pause = pause.saturating_mul(2);
+            pause = backoff.after(pause);
         }
     }
 }

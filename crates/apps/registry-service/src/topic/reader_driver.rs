@@ -8,14 +8,13 @@ use client::admin::FencedBrokers;
 use client::follower::Follower;
 use tokio::sync::watch;
 use tokio::time::sleep;
-use types::{ErrorCode, Uuid};
+use types::{Backoff, ErrorCode, Uuid};
 
 use super::checks::{Problem, Topic};
 use super::replicas::Growth;
 use crate::store::{Health, Store};
 
-const RETRY_TIME_MIN: Duration = Duration::from_millis(20);
-const RETRY_TIME_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 /// The time between two checks of the topic and the brokers.
 const CHECK_INTERVAL: Duration = Duration::from_secs(3);
 
@@ -32,10 +31,10 @@ pub(crate) enum Loading {
 
 /// Never returns.
 pub(crate) async fn read(topic: Topic, loading: watch::Sender<Loading>) {
-    let (mut pause, mut reported) = (RETRY_TIME_MIN, None);
+    let (mut pause, mut reported) = (BACKOFF.first, None);
     while let Err(problem) = load_and_follow(&topic, &loading).await {
         // A topic that was just created needs a moment, which is not worth a warning.
-        let counts = pause == RETRY_TIME_MAX || matches!(problem, Problem::Lasting(_));
+        let counts = pause == BACKOFF.max || matches!(problem, Problem::Lasting(_));
         if counts && reported.replace(problem.clone()).as_ref() != Some(&problem) {
             report(&problem);
         }
@@ -44,7 +43,7 @@ pub(crate) async fn read(topic: Topic, loading: watch::Sender<Loading>) {
             Problem::Lasting(reason) => Loading::Refused(reason),
         });
         sleep(pause).await;
-        pause = RETRY_TIME_MAX.min(pause * 2);
+        pause = BACKOFF.after(pause);
     }
     std::future::pending().await
 }
@@ -114,7 +113,7 @@ impl Reader<'_> {
                         problem if reported.as_ref() != Some(&problem) => report(reported.insert(problem)),
                         _ => {}
                     }
-                    sleep(RETRY_TIME_MAX).await;
+                    sleep(BACKOFF.max).await;
                 }
             }
         }

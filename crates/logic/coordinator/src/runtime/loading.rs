@@ -1,14 +1,12 @@
 //! Loads a shard from its log.
 
-use types::{LeaderEpoch, Offset};
+use types::{Backoff, LeaderEpoch, Offset};
 
 use super::{Effect, Runtime, State};
 use crate::{Now, Shard};
 
-/// The delay before an unreadable log is read again; it doubles with each further failure…
-const READ_AGAIN_MS_MIN: i64 = 1_000;
-/// …up to this. A permanently damaged log is read once a minute.
-const READ_AGAIN_MS_MAX: i64 = 60_000;
+/// The delay before an unreadable log is read again. A permanently corrupt log is read once a minute.
+const BACKOFF: Backoff = Backoff::from_millis(1_000, 60_000);
 
 /// Why there is no shard although this broker is leader, and when loading is retried.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,12 +70,12 @@ impl<S: Shard> Runtime<S> {
         if !self.is_wanted(load) {
             return;
         }
-        let wait_ms = READ_AGAIN_MS_MIN << self.load_failures.min(6);
+        let wait_ms = BACKOFF.delay(self.load_failures).as_millis() as i64;
         self.load_failures = self.load_failures.saturating_add(1);
         self.state = State::Unread(LoadFailure {
             reason,
             failures: self.load_failures,
-            again_at_ms: now.uptime_ms.saturating_add(wait_ms.min(READ_AGAIN_MS_MAX)),
+            again_at_ms: now.uptime_ms.saturating_add(wait_ms),
         });
     }
 

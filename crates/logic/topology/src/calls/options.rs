@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use types::Backoff;
+
 use crate::engine::millis;
 
 const BACKOFF_MS: (i64, i64) = (100, 10_000);
@@ -44,7 +46,7 @@ impl Calls {
     /// The pause of a call that has had this many retries.
     pub(super) fn pause_ms(&self, retries: u32) -> i64 {
         let (first, longest) = self.backoff_ms.unwrap_or(BACKOFF_MS);
-        first.saturating_mul(2_i64.saturating_pow(retries)).min(longest)
+        millis(Backoff::from_millis(first.unsigned_abs(), longest.unsigned_abs()).delay(retries))
     }
 
     /// The possible mistakes, and whether each is made.

@@ -12,15 +12,14 @@ use linking::copy::{self, Fit, MirrorEnd, Terms};
 use protocol::Records;
 use protocol::messages::fetch_response::PartitionData;
 use record::BatchHeader;
-use types::{ErrorCode, LeaderEpoch, Offset, Uuid};
+use types::{Backoff, ErrorCode, LeaderEpoch, Offset, Uuid};
 
 use crate::link::Copy;
 use crate::refusal::Refusal;
 
 /// A partition pauses while its replicas lack this many appends, so that they stay in sync.
 const UNREPLICATED_APPENDS_MAX: usize = 16;
-const FIRST_BACKOFF: Duration = Duration::from_millis(10);
-const BACKOFF_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::from_millis(10, 1_000);
 
 /// A partition as its fetcher gets it.
 #[derive(Clone)]
@@ -98,7 +97,7 @@ impl Entry {
             end,
             source_start,
             unreplicated: VecDeque::new(),
-            backoff: FIRST_BACKOFF,
+            backoff: BACKOFF.first,
         }
     }
 
@@ -212,7 +211,7 @@ impl Entry {
         state.wait.clear();
         if self.phase == Phase::Fetching(None) {
             state.progress.observe(Offset(data.high_watermark), self.end, now_ms);
-            (self.source_start, self.backoff) = (Offset(data.log_start_offset), FIRST_BACKOFF);
+            (self.source_start, self.backoff) = (Offset(data.log_start_offset), BACKOFF.first);
         } else if data.high_watermark < self.end.0 {
             state.wait = format!(
                 "the source's high watermark, {}, is below the end of the mirror",
@@ -248,7 +247,7 @@ impl Entry {
 
     /// How long to leave the partition alone: twice as long each time, until it has taken an answer.
     pub(super) fn next_backoff(&mut self) -> Duration {
-        let next = self.backoff.saturating_mul(2).min(BACKOFF_MAX);
+        let next = BACKOFF.after(self.backoff);
         std::mem::replace(&mut self.backoff, next)
     }
 }

@@ -6,7 +6,7 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use io::Entropy;
-use types::Mutex;
+use types::{Backoff, Mutex};
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector};
 use crate::tls::ClientTls;
@@ -54,9 +54,7 @@ impl BackoffConnector {
         if failures == 0 || first >= self.timeout_max {
             return first;
         }
-        let grown = first.saturating_mul(1 << failures.min(20)).min(self.timeout_max);
-        let percent = 80 + self.entropy.below(41) as u32;
-        (grown.saturating_mul(percent) / 100).min(self.timeout_max)
+        Backoff { first, max: self.timeout_max }.jittered(failures, |end| self.entropy.below(end))
     }
 
     fn failures(&self) -> MutexGuard<'_, BTreeMap<String, u32>> {
