@@ -4,6 +4,8 @@ mod parser;
 
 use std::borrow::Cow;
 
+use json_reader::{HexCase, escape};
+
 pub(crate) use parser::{DEPTH_MAX, Parser, next_value, parse, text_of};
 
 /// A document that borrows from its text.
@@ -53,26 +55,13 @@ pub(crate) fn write_string(text: &str, out: &mut Vec<u8>) {
         while let Some(at) = rest.bytes().position(is_special) {
             out.extend_from_slice(&rest.as_bytes()[..at]);
             let mut letters = rest[at..].chars();
-            write_escaped(letters.next().expect("a special byte begins a character"), out);
+            let special = letters.next().expect("a special byte begins a character");
+            escape(special, HexCase::Upper, |byte| out.push(byte));
             rest = letters.as_str();
         }
     }
     out.extend_from_slice(rest.as_bytes());
     out.push(b'"');
-}
-
-/// Characters with a short escape, and the letter after the backslash.
-const ESCAPES: [(char, u8); 7] =
-    [('"', b'"'), ('\\', b'\\'), ('\n', b'n'), ('\r', b'r'), ('\t', b't'), ('\x08', b'b'), ('\x0C', b'f')];
-
-fn write_escaped(letter: char, out: &mut Vec<u8>) {
-    if let Some((_, short)) = ESCAPES.iter().find(|escape| escape.0 == letter) {
-        return out.extend_from_slice(&[b'\\', *short]);
-    }
-    for unit in letter.encode_utf16(&mut [0; 2]) {
-        out.extend_from_slice(b"\\u");
-        out.extend([12, 8, 4, 0].map(|shift| b"0123456789ABCDEF"[usize::from(*unit >> shift & 15)]));
-    }
 }
 
 pub(crate) fn write_integer(number: impl Into<i64>, out: &mut Vec<u8>) {

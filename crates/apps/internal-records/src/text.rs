@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::{self, Write};
 
+use json_reader::{HexCase, push_quoted};
 use protocol::FieldValue;
 use types::base64;
 
@@ -70,17 +71,9 @@ impl fmt::Display for Json<'_> {
 }
 
 fn quote(text: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    f.write_char('"')?;
-    for sign in text.chars() {
-        match sign {
-            '"' | '\\' | '\t' | '\n' | '\r' => write!(f, "{}", sign.escape_default()),
-            '\x08' => f.write_str("\\b"),
-            '\x0c' => f.write_str("\\f"),
-            ..' ' => write!(f, "\\u{:04X}", u32::from(sign)),
-            _ => f.write_char(sign),
-        }?;
-    }
-    f.write_char('"')
+    let mut json = String::new();
+    push_quoted(&mut json, text, HexCase::Upper);
+    f.write_str(&json)
 }
 
 #[cfg(test)]

@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use json_reader::{HexCase, push_quoted};
 use types::base64;
 use types::calendar::DateTime;
 
-use crate::json::{self, Reader, push_quoted};
+use crate::json::{self, Reader};
 
 /// The header that keeps what the binary mode would lose of an event in JSON. It lists, with commas, the attributes that are numbers,
 /// booleans or null; `data` if that is JSON despite its content type; and `data_base64` if the value was given as bytes.
@@ -62,7 +63,7 @@ impl Record<'_> {
             match typed.contains(&name) && !value.contains(['{', '[', '"']) && json::fits_into_object(&value)
             {
                 true => event.push_str(&value),
-                false => push_quoted(&mut event, &value),
+                false => push_quoted(&mut event, &value, HexCase::Lower),
             }
         }
         self.push_data(&mut event, media_type.as_deref(), &typed);
@@ -107,7 +108,7 @@ impl Record<'_> {
             event.extend([",\"data\":", text]);
         } else if !is_bytes && let Ok(text) = str::from_utf8(bytes) {
             event.push_str(",\"data\":");
-            push_quoted(event, text);
+            push_quoted(event, text, HexCase::Lower);
         } else {
             event.extend([",\"data_base64\":\"", &base64::encode(bytes), "\""]);
         }

@@ -1,5 +1,7 @@
 //! JSON as kcat writes it: on one line, and with bytes that are not UTF-8 as they are.
 
+use json_reader::{HexCase, escape};
+
 /// Writes values one after the other, with the commas between them.
 pub struct Json<'a> {
     output: &'a mut Vec<u8>,
@@ -46,16 +48,10 @@ impl<'a> Json<'a> {
     pub fn bytes(&mut self, bytes: Option<&[u8]>) -> &mut Self {
         let Some(bytes) = bytes else { return self.value(b"null") };
         self.value(b"\"");
-        for byte in bytes {
+        for &byte in bytes {
             match byte {
-                b'"' | b'\\' => self.output.extend([b'\\', *byte]),
-                b'\n' => self.output.extend(b"\\n"),
-                b'\r' => self.output.extend(b"\\r"),
-                b'\t' => self.output.extend(b"\\t"),
-                0x08 => self.output.extend(b"\\b"),
-                0x0c => self.output.extend(b"\\f"),
-                ..0x20 => self.output.extend(format!("\\u{byte:04X}").as_bytes()),
-                _ => self.output.push(*byte),
+                b'"' | b'\\' | ..0x20 => escape(byte.into(), HexCase::Upper, |byte| self.output.push(byte)),
+                _ => self.output.push(byte),
             }
         }
         self.close(b'"')

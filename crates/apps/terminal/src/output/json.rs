@@ -1,5 +1,7 @@
 //! Prints values as JSON, indented by two spaces.
 
+use json_reader::{HexCase, escape};
+
 use super::Value;
 
 pub(super) fn write(out: &mut String, value: &Value) {
@@ -51,14 +53,10 @@ fn block<T>(
 pub(super) fn string(out: &mut String, text: &str) {
     out.push('"');
     for letter in text.chars() {
-        match letter {
-            '"' => out.push_str("\\\""),
-            '\\' => out.push_str("\\\\"),
-            '\n' => out.push_str("\\n"),
-            '\r' => out.push_str("\\r"),
-            '\t' => out.push_str("\\t"),
-            control if control.is_control() => out.push_str(&format!("\\u{:04x}", u32::from(control))),
-            other => out.push(other),
+        // JSON allows DEL and the C1 controls, but YAML does not, and a terminal would act on them.
+        match letter.is_control() || matches!(letter, '"' | '\\') {
+            true => escape(letter, HexCase::Lower, |byte| out.push(byte.into())),
+            false => out.push(letter),
         }
     }
     out.push('"');

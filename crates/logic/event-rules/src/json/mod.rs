@@ -5,7 +5,7 @@ mod text;
 pub(crate) use json_reader::Scalar;
 pub use json_reader::SyntaxError;
 use json_reader::{Dialect, Expected, HalfSurrogates};
-pub(crate) use text::{Quotes, compact, push_escaped, push_quoted};
+pub(crate) use text::{Quotes, compact};
 
 pub(crate) type Reader<'a> = json_reader::Reader<'a, Events>;
 pub(crate) type Read<T = ()> = Result<T, Box<SyntaxError>>;

@@ -1,30 +1,4 @@
-//! Writes the strings of JSON, and finds them in templates, which are not JSON yet.
-
-use std::fmt::Write;
-
-use json_reader::plain_length;
-
-/// Appends a text with its quotes.
-pub(crate) fn push_quoted(json: &mut String, text: &str) {
-    json.push('"');
-    push_escaped(json, text);
-    json.push('"');
-}
-
-/// Appends a text within a string.
-pub(crate) fn push_escaped(json: &mut String, mut text: &str) {
-    loop {
-        let (plain, rest) = text.split_at(plain_length(text.as_bytes()));
-        json.push_str(plain);
-        match rest.bytes().next() {
-            None => return,
-            Some(byte @ (b'"' | b'\\')) => json.extend(['\\', byte.into()]),
-            Some(b'\n') => json.push_str("\\n"),
-            Some(byte) => write!(json, "\\u{byte:04x}").expect("a string takes any text"),
-        }
-        text = &rest[1..];
-    }
-}
+//! Finds the JSON strings in templates, which are not JSON yet.
 
 /// The characters of JSON, without the white space between its tokens.
 pub(crate) fn compact(json: &str) -> impl Iterator<Item = char> {

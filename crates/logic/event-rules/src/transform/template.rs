@@ -2,12 +2,13 @@
 
 use std::borrow::Cow;
 
+use json_reader::{HexCase, push_escaped, push_quoted};
 use types::spelling::{nearest, or_nearest};
 
 use super::path::Path;
 use super::{TransformError, Trigger};
 use crate::event::timestamp;
-use crate::json::{Quotes, Read, Reader, SyntaxError, compact, push_escaped, push_quoted};
+use crate::json::{Quotes, Read, Reader, SyntaxError, compact};
 
 /// A result may have this many bytes, and twice those of the event.
 const RESULT_BYTES: usize = 1 << 20;
@@ -99,7 +100,7 @@ impl Template {
             match (value.as_deref(), self.is_json, is_in_string) {
                 (value, true, false) => result.push_str(value.unwrap_or(self.missing)),
                 (None, ..) => {}
-                (Some(json), true, true) => push_escaped(&mut result, &as_text(json, true)?),
+                (Some(json), true, true) => push_escaped(&mut result, &as_text(json, true)?, HexCase::Lower),
                 (Some(json), false, _) => result.push_str(&as_text(json, false)?),
             }
             if result.len() > bytes_max {
@@ -115,7 +116,7 @@ impl Variable {
     fn value<'a>(&self, event: &'a str, trigger: Trigger<'_>) -> Read<Option<Cow<'a, str>>> {
         let quoted = |text: &str| {
             let mut json = String::new();
-            push_quoted(&mut json, text);
+            push_quoted(&mut json, text, HexCase::Lower);
             json.into()
         };
         Ok(Some(match self {

@@ -11,6 +11,8 @@ mod respelling;
 use std::cmp::Ordering;
 use std::fmt::{self, Write};
 
+use json_reader::{HexCase, push_quoted};
+
 pub(crate) use decimal::Decimal;
 pub(crate) use excerpts::{excerpt, listed, quoted};
 pub use indented::Indented;
@@ -132,31 +134,8 @@ impl fmt::Display for Quoted<'_> {
 impl Quoted<'_> {
     /// Like `Display`, without the cost of a formatter.
     pub(crate) fn append_to(self, json: &mut String) {
-        let (plain, rest) = self.0.split_at(self.0.bytes().position(needs_escape).unwrap_or(self.0.len()));
-        json.push('"');
-        json.push_str(plain);
-        // A schema has an escape every few bytes, and copying such short runs is slower.
-        for character in rest.chars() {
-            let Some(byte) = u8::try_from(character).ok().filter(|byte| needs_escape(*byte)) else {
-                json.push(character);
-                continue;
-            };
-            json.push('\\');
-            match SHORT_ESCAPES.iter().find(|(plain, _)| *plain == byte) {
-                Some((_, letter)) => json.push(char::from(*letter)),
-                None => _ = write!(json, "u{byte:04X}"),
-            }
-        }
-        json.push('"');
+        push_quoted(json, self.0, HexCase::Upper);
     }
-}
-
-/// Characters, each with the letter that follows the backslash in its escape.
-const SHORT_ESCAPES: [(u8, u8); 7] =
-    [(b'"', b'"'), (b'\\', b'\\'), (8, b'b'), (12, b'f'), (b'\n', b'n'), (b'\r', b'r'), (b'\t', b't')];
-
-fn needs_escape(byte: u8) -> bool {
-    matches!(byte, b'"' | b'\\' | ..b' ')
 }
 
 #[cfg(test)]

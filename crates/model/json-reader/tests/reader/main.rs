@@ -1,5 +1,6 @@
 //! The reader without options. The tests of `schemas` and `cel-filter` compare it with `serde_json`.
 
+mod escaping;
 mod unusual;
 
 use json_reader::{Dialect, Expected, HalfSurrogates, Scalar, SyntaxError, plain_length};
