@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use event_rules::media_type;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_encode};
+use types::text::without_bom;
 use web_api::HeaderMap;
 
 use super::{BATCH, CONTENT_TYPE, HOPS, JSON, Members, Message, STRUCTURED, is_json};
@@ -17,8 +18,7 @@ const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'%');
 pub(crate) fn messages_of(headers: &HeaderMap, body: &Bytes) -> Result<Vec<Message>, String> {
     let declared = headers.get(CONTENT_TYPE).map(|value| String::from_utf8_lossy(value.as_bytes()));
     let content_type = declared.as_deref().map(|it| if it == FORM && is_json(body) { JSON } else { it });
-    let text = str::from_utf8(body).map(|text| text.trim_start_matches('\u{feff}'));
-    let text = text.map_err(|_| "the body is not UTF-8");
+    let text = str::from_utf8(without_bom(body)).map_err(|_| "the body is not UTF-8");
     let plain = || match content_type {
         Some(content_type) => Message::of(content_type, body.clone()),
         None => Message { value: Some(body.clone()), ..Message::default() },

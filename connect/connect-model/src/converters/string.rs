@@ -71,9 +71,11 @@ impl Converter for StringConverter {
                 bytes.iter().map(|byte| Some(char::from(*byte)).filter(|letter| *letter <= last)).collect()
             }
             (Encoding::Utf16, [0xFF, 0xFE, bytes @ ..]) | (Encoding::Utf16Le, bytes) => {
-                utf16(bytes, u16::from_le_bytes)
+                String::from_utf16le(bytes).ok().map(Cow::Owned)
             }
-            (Encoding::Utf16, [0xFE, 0xFF, bytes @ ..]) | (_, bytes) => utf16(bytes, u16::from_be_bytes),
+            (Encoding::Utf16, [0xFE, 0xFF, bytes @ ..]) | (_, bytes) => {
+                String::from_utf16be(bytes).ok().map(Cow::Owned)
+            }
         };
         let Some(text) = text else {
             return fail(
@@ -82,9 +84,4 @@ impl Converter for StringConverter {
         };
         Ok(Data::new(self.schema.clone(), Text::new(text)))
     }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<Cow<'_, str>> {
-    let (pairs, []) = bytes.as_chunks::<2>() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(unit)).map(Result::ok).collect()
 }

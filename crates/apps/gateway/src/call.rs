@@ -3,6 +3,7 @@
 use client::admin::Admin;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 use serde::de::DeserializeOwned;
+use types::text::without_bom;
 use web_api::{Parameters, Request, Response, StatusCode};
 
 use crate::error::{ApiError, Code, Result};
@@ -79,11 +80,6 @@ pub(crate) fn no_content() -> Answer {
 pub(crate) fn escaped(name: &str) -> PercentEncode<'_> {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'*');
     utf8_percent_encode(name, RESERVED)
-}
-
-/// Editors on Windows begin files with a byte order mark.
-pub(crate) fn without_bom(text: &[u8]) -> &[u8] {
-    text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)
 }
 
 fn unreadable(error: serde_json::Error) -> ApiError {

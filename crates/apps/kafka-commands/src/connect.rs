@@ -47,7 +47,7 @@ pub(crate) fn read_text(path: &str) -> Outcome<String> {
         Exception::new("java.io.IOException", format!("Unable to read file {}", error.message)).into()
     };
     let bytes = read(path).map_err(|stop| stop.caught(unreadable))?;
-    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+    Ok(types::text::decode_lossy(&bytes).into_owned())
 }
 
 /// The settings in a file; none without a file.

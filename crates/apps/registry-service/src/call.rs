@@ -8,6 +8,7 @@ use registry::{
 };
 use schemas::Format;
 use schemas::json::Json;
+use types::text::without_bom;
 use web_api::Parameters;
 
 use crate::error::Error;
@@ -53,7 +54,7 @@ impl Call {
     }
 
     pub(crate) fn json(&self) -> Result<Json, Error> {
-        Ok(parse_json(self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body))?)
+        Ok(parse_json(without_bom(&self.body))?)
     }
 
     /// `on` if the query sets this flag, else `off`.

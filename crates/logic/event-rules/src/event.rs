@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use json_reader::{HexCase, push_quoted};
 use types::base64;
 use types::calendar::DateTime;
+use types::text::without_bom;
 
 use crate::json::{self, Reader};
 
@@ -116,7 +117,7 @@ impl Record<'_> {
 
     /// Without a byte order mark.
     fn text(&self) -> Option<&str> {
-        str::from_utf8(self.value?).ok().map(|text| text.strip_prefix('\u{feff}').unwrap_or(text))
+        str::from_utf8(without_bom(self.value?)).ok()
     }
 
     fn header(&self, name: &[u8]) -> Option<Cow<'_, str>> {

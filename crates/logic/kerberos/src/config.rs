@@ -51,7 +51,7 @@ impl Config {
 
     fn add(&mut self, text: &str, read: ReadFiles<'_>, depth: usize) -> Result<()> {
         let mut path: Vec<String> = Vec::new();
-        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+        let lines = text.lines().map(str::trim);
         let mut lines = lines.filter(|line| !line.is_empty() && !line.starts_with(['#', ';'])).peekable();
         while let Some(line) = lines.next() {
             if let Some((word @ ("include" | "includedir"), name)) = line.split_once([' ', '\t']) {

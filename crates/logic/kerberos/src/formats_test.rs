@@ -78,7 +78,7 @@ fn the_vectors_of_mit_hold() {
 
 #[test]
 fn a_configuration_is_read_as_people_write_it() {
-    let text = "\u{feff}includedir /d\r\n# a\r\n[libdefaults]\r\n default_realm = A # b\r\n clockskew = 9\n ticket_lifetime = 1d 2h\n\
+    let text = "includedir /d\r\n# a\r\n[libdefaults]\r\n default_realm = A # b\r\n clockskew = 9\n ticket_lifetime = 1d 2h\n\
         permitted_enctypes = DEFAULT -aes128-cts, rc4-hmac\n[realms]\nA =\n{\nkdc = one\nx = {\nkdc = no\n}\nkdc = [::1]:89\n}*\n\
         [domain_realm]\n.b.test = B\nc.b.test = C";
     let mut read =

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use types::text::{self, MalformedText};
+
 use crate::node_error::ConfigError;
 use crate::node_key::NodeKey;
 
@@ -13,11 +15,10 @@ impl Properties {
     /// The properties in the bytes of a file.
     ///
     /// # Errors
-    /// [`ConfigError::Syntax`] for a malformed escape, and for bytes that are not UTF-8.
+    /// [`ConfigError::Syntax`] for a malformed escape, and for bytes that are neither UTF-8 nor UTF-16 with a byte-order mark.
     pub fn parse(bytes: &[u8]) -> Result<Self, ConfigError> {
         // The library would replace such bytes, also in a password.
-        let text = str::from_utf8(bytes).map_err(|error| {
-            let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count();
+        let text = text::decode(bytes).map_err(|MalformedText { line }| {
             let reason = format!("line {line} is not UTF-8; convert the file with iconv -f latin1 -t utf-8");
             ConfigError::Syntax { line: Some(line), reason }
         })?;
@@ -84,9 +85,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_utf_8_and_no_other_encoding_is_guessed() {
+    fn a_file_is_utf_8_or_has_a_byte_order_mark() {
         let read = Properties::parse("\u{feff}a=grün 🦊 \\u00e4".as_bytes()).unwrap();
         assert_eq!(read.get("a"), Some("grün 🦊 ä"));
+        assert_eq!(Properties::parse(b"\xff\xfea\0=\0\xfc\0").unwrap().get("a"), Some("ü"));
         assert!(matches!(
             Properties::parse(b"a=1\nb=gr\xfcn"),
             Err(ConfigError::Syntax { line: Some(2), .. })

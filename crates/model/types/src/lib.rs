@@ -24,6 +24,7 @@ mod security_protocol;
 pub mod shell;
 pub mod spelling;
 mod subject;
+pub mod text;
 mod topic;
 mod transaction_version;
 mod uuid;

@@ -59,8 +59,8 @@ impl Keys {
             Self::Fixed(keys) => return Ok(keys),
             Self::Profile { path, heading } => (path, heading),
         };
-        let text = std::fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))?;
-        let entries = profile::entries(&text, &[&heading]).map_err(|reason| format!("{path}: {reason}"))?;
+        let file = std::fs::read(&path).map_err(|error| format!("{path}: {error}"))?;
+        let entries = profile::entries(&file, &[&heading]).map_err(|reason| format!("{path}: {reason}"))?;
         profile::keys(&entries).ok_or_else(|| format!("{path} has no keys below {heading}"))
     }
 }

@@ -39,7 +39,7 @@ fn bytes(path: &str) -> Result<Vec<u8>> {
 }
 
 pub(crate) fn text(path: &str) -> Result<String> {
-    Ok(String::from_utf8_lossy(&bytes(path)?).into_owned())
+    Ok(types::text::decode_lossy(&bytes(path)?).into_owned())
 }
 
 pub(crate) fn keytab(path: &str) -> Result<Keytab> {

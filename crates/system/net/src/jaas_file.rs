@@ -51,7 +51,7 @@ fn without_scheme(named: &str) -> &str {
 
 /// As in Java, a comment in another encoding than UTF-8 does no harm.
 fn parse(bytes: &[u8]) -> Result<JaasFile, JaasError> {
-    String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').parse()
+    types::text::decode_lossy(bytes).parse()
 }
 
 #[cfg(test)]

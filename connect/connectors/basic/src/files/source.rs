@@ -12,6 +12,7 @@ use connector::{
     Task, TaskContext,
 };
 use io::{Blocking, Clock};
+use types::text::without_bom;
 
 use super::place::Place;
 use super::{is_at, path_of, unusable};
@@ -40,8 +41,6 @@ pub(crate) static CLASS: Class = Class {
     defaults: &[],
 };
 
-/// At the start of a file, this character only marks the encoding.
-const BOM: char = '\u{feff}';
 /// The pause at the end of the file.
 const IDLE_TIME: Duration = Duration::from_millis(250);
 /// A writer can be in the middle of a line, so the warning about it comes only after this number of pauses.
@@ -217,10 +216,8 @@ impl Reader {
                 break;
             };
             let place = || format!("the line at byte {}", position + read_bytes);
+            let text = if position + read_bytes == 0 { without_bom(text) } else { text };
             match str::from_utf8(text.strip_suffix(b"\r").unwrap_or(text)) {
-                Ok(text) if position + read_bytes == 0 => {
-                    lines.push(text.strip_prefix(BOM).unwrap_or(text).into())
-                }
                 Ok(text) => lines.push(text.into()),
                 Err(_) if self.source.skips_bad_lines => {
                     self.notices.dropped("a line that is not UTF-8", 1, place())

@@ -65,7 +65,8 @@ fn a_line_arrives_unchanged_or_fails_the_task() {
     for line in lines.filter(|line| !line.contains(&b'\n')) {
         let (mut reader, path) = reader(&scratch);
         fs::write(path, [&line[..], b"\n"].concat()).unwrap();
-        let expected = str::from_utf8(&line).ok().map(|text| vec![Text::from(text.trim_start_matches(BOM))]);
+        let expected =
+            str::from_utf8(&line).ok().map(|text| vec![Text::from(text.trim_start_matches('\u{feff}'))]);
         assert_eq!(reader.next_lines().ok(), expected, "{line:?}");
     }
 }

@@ -6,9 +6,10 @@ use client::producer::Delivery;
 use record_formats::json_parts::{each_field, normalized_key};
 use record_formats::{datetime, record_json};
 use registry_client::{Encoder, InputRules, JsonStyle, Part, SchemaChoice, SchemaSource};
+use types::text::without_bom;
 use web_api::Body;
 
-use crate::call::{Answer, Call, NDJSON, without_bom};
+use crate::call::{Answer, Call, NDJSON};
 use crate::error::{ApiError, Code, Result};
 use crate::fields::take_data;
 use crate::json::{Json, object};

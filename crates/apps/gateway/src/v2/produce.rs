@@ -4,9 +4,10 @@ use std::borrow::Cow;
 
 use record_formats::json_parts::{each_field, take_fields, take_items};
 use registry_client::{Part, SchemaChoice, SchemaSource, SchemaText};
+use types::text::without_bom;
 use web_api::StatusCode;
 
-use crate::call::{Answer, Call, without_bom};
+use crate::call::{Answer, Call};
 use crate::error::{ApiError, Code, Result};
 use crate::fields::{take_data, take_number, take_text, unknown};
 use crate::format::{Format, Packer};

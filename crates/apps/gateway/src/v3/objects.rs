@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
 use tokio::sync::OwnedSemaphorePermit;
+use types::text::without_bom;
 use web_api::{Body, Refusal};
 
-use crate::call::without_bom;
 use crate::user::Common;
 
 pub(super) struct Objects {

@@ -8,11 +8,12 @@ use client::producer::Delivery;
 use record_formats::json_parts::{each_field, take_items, take_raw};
 use registry_client::{Part, RegistryClient};
 use types::calendar::DateTime;
+use types::text::without_bom;
 use web_api::StatusCode;
 
 use super::objects::Objects;
 use super::record::{Data, Record};
-use crate::call::{Answer, Call, JSON, without_bom};
+use crate::call::{Answer, Call, JSON};
 use crate::error::{ApiError, Code, Result};
 use crate::fields::{take_text, unknown};
 use crate::format::{Format, Packer};

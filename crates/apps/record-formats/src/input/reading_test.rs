@@ -269,11 +269,6 @@ fn a_title_above_a_header_is_told_before_anything_is_sent() {
     let dates =
         read(&[b"at,n\n20261121,1\n"], 7, &csv(RowFormat { columns: dated.clone(), ..RowFormat::default() }));
     assert_eq!(dates, ["2 NULL={\"at\":\"20261121\",\"n\":\"1\"} at 1795219200000"]);
-    check(
-        "a\0,\0b\0\n\0",
-        &csv(RowFormat::default()),
-        &["row 1: has zero bytes, as in text with two bytes for each letter: --encoding utf-16le reads it"],
-    );
     // The index of a data frame has no name, and lists may have any text.
     check(",n\n0,x\n", &csv(RowFormat::default()), &["2 NULL={\"column 1\":\"0\",\"n\":\"x\"}"]);
     check("name\na\nb", &csv(RowFormat::default()), &["2 NULL={\"name\":\"a\"}", "3 NULL={\"name\":\"b\"}"]);

@@ -57,13 +57,6 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
         header = next_filled(rows)?;
     }
     let Some((number, names)) = header else { return Ok(()) };
-    if names.iter().any(|name| name.contains(&0)) {
-        let encoding = if names[0].starts_with(&[0]) { "utf-16be" } else { "utf-16le" };
-        let told = format!(
-            "has zero bytes, as in text with two bytes for each letter: --encoding {encoding} reads it"
-        );
-        return Err((number, told));
-    }
     rows.is_spaced = rows.separator != b' ' && names.iter().skip(1).all(|name| name.starts_with(b" "));
     let mut ahead = read_ahead(rows, &names)?;
     let header = Header::new(&names, format).map_err(|reason| (number, reason))?;

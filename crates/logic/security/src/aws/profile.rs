@@ -5,9 +5,10 @@ use super::AwsKeys;
 /// The entries below the first of these headings.
 ///
 /// # Errors
-/// If the profile gets its keys from a role, a process or SSO.
-pub fn entries(text: &str, headings: &[&String]) -> Result<Vec<(String, String)>, String> {
-    let lines = text.trim_start_matches('\u{feff}').lines().map(plain_line);
+/// If the file is not text, or the profile gets its keys from a role, a process or SSO.
+pub fn entries(file: &[u8], headings: &[&String]) -> Result<Vec<(String, String)>, String> {
+    let text = types::text::decode(file).map_err(|error| error.to_string())?;
+    let lines = text.lines().map(plain_line);
     let mut lines = lines.skip_while(|line| headings.iter().all(|heading| *heading != line));
     let heading = lines.next().unwrap_or_default();
     let lines = Vec::from_iter(lines.take_while(|line| !line.starts_with('[')));

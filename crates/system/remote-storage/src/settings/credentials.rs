@@ -197,11 +197,11 @@ fn of_profile(environment: Environment<'_>) -> Result<Option<Credentials>, Setti
 
 /// The entries below one of these headings; none if the file does not exist. A profile that is not supported is an error.
 fn profile_entries(path: &str, headings: &[&String]) -> Result<Vec<(String, String)>, SettingError> {
-    let text = match std::fs::read_to_string(path) {
+    let file = match std::fs::read(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(SettingError::new(path, error)),
-        text => text.unwrap_or_default(),
+        file => file.unwrap_or_default(),
     };
-    profile::entries(&text, headings).map_err(|reason| SettingError::new(path, reason))
+    profile::entries(&file, headings).map_err(|reason| SettingError::new(path, reason))
 }
 
 fn of_container(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {

@@ -104,7 +104,7 @@ fn single(name: &str) -> Option<(Decode, Option<usize>)> {
 }
 
 fn latin1(bytes: &[u8]) -> Result<String, String> {
-    Ok(bytes.iter().copied().map(char::from).collect())
+    Ok(encoding_rs::mem::decode_latin1(bytes).into_owned())
 }
 
 fn escaped(bytes: &[u8]) -> Result<String, String> {
