@@ -1,7 +1,5 @@
 //! The names of what belongs to a bus.
 
-use std::fmt::Write;
-
 use crate::error::{Error, Outcome};
 
 /// The bus that exists without being created.
@@ -43,7 +41,7 @@ pub(crate) fn dead_letters(bus: &str) -> String {
 
 /// The random end keeps apart names with dots, and a target from an earlier one of its name.
 pub(crate) fn new_queue(bus: &str, rule: &str, target: &str) -> String {
-    format!("_bus.{bus}.{rule}.{target}.{}", hex(&random::<4>()))
+    format!("_bus.{bus}.{rule}.{target}.{}", hex::encode(random::<4>()))
 }
 
 pub(crate) fn is_queue(bus: &str, topic: &str) -> bool {
@@ -66,7 +64,7 @@ pub(crate) fn check(kind: &str, name: &str, bytes_max: usize) -> Outcome {
 }
 
 pub(crate) fn new_id() -> String {
-    hex(&random::<8>())
+    hex::encode(random::<8>())
 }
 
 /// Fit for secrets.
@@ -74,12 +72,6 @@ pub(crate) fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     aws_lc_rs::rand::fill(&mut bytes).expect("the library ends the process if it has no randomness");
     bytes
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(2 * bytes.len());
-    bytes.iter().for_each(|byte| write!(text, "{byte:02x}").expect("a string takes any text"));
-    text
 }
 
 #[cfg(test)]

@@ -240,18 +240,14 @@ fn is_about_schedule(name: &str) -> bool {
     ["AMQ_SCHEDULED_", "_AMQ_SCHED_", "x-opt-delivery-"].iter().any(|it| name.starts_with(it))
 }
 
-fn hex(bytes: &[u8]) -> String {
-    String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")))
-}
-
 /// A message id or a correlation id as Qpid JMS shows it, except that a string stays as it is.
 pub(crate) fn id_text(id: Value<'_>) -> Option<std::borrow::Cow<'_, str>> {
     Some(match id {
         Value::Text(text) => text.into(),
         Value::Unsigned(number) => format!("ID:AMQP_ULONG:{number}").into(),
-        Value::Binary(bytes) => format!("ID:AMQP_BINARY:{}", hex(bytes).to_uppercase()).into(),
+        Value::Binary(bytes) => format!("ID:AMQP_BINARY:{}", hex::encode_upper(bytes)).into(),
         Value::Uuid(id) => {
-            let groups = [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| hex(&id[group]));
+            let groups = [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| hex::encode(&id[group]));
             format!("ID:AMQP_UUID:{}", groups.join("-")).into()
         }
         _ => return None,

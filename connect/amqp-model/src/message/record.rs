@@ -13,7 +13,7 @@
 
 use std::borrow::Cow;
 
-use super::{Message, field, hex, id_text, is_about_schedule};
+use super::{Message, field, id_text, is_about_schedule};
 use crate::address::{self, Kind};
 use crate::codec::{Value, Writer, codes};
 
@@ -155,7 +155,7 @@ impl Message {
         }
         let fields = JMS_HEADERS.map(|(name, _)| utf8(headers.remove(name)??));
         let group = record.key.filter(|key| key.len() <= KEY_BYTES_MAX);
-        let group = group.map(|key| utf8(key).map_or_else(|| Cow::Owned(hex(key)), Cow::Borrowed));
+        let group = group.map(|key| utf8(key).map_or_else(|| Cow::Owned(hex::encode(key)), Cow::Borrowed));
         let kept = headers.len() + fields.iter().flatten().count() + group.iter().count();
         let (left_out, [id, subject, reply_to, correlation]) =
             (record.headers.len() + record.key.iter().count() - kept, fields);

@@ -13,7 +13,7 @@ use client::producer::{HeaderRef, ProducerRecord};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Route, to_json};
-use crate::names::{hex, random};
+use crate::names::random;
 pub(crate) use cloud_events::{BATCH, CONTENT_TYPE, JSON, Members, STRUCTURED, is_json, names_extension};
 pub(crate) use decoding::Decoded;
 pub use envelope::Account;
@@ -172,7 +172,7 @@ impl Event {
 pub fn new_event_id() -> String {
     let mut bytes = random::<16>();
     (bytes[6], bytes[8]) = (bytes[6] & 0x0f | 0x40, bytes[8] & 0x3f | 0x80);
-    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex(&bytes[part])).join("-")
+    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex::encode(&bytes[part])).join("-")
 }
 
 #[cfg(test)]

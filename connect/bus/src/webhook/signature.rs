@@ -5,7 +5,7 @@ use security::Secret;
 use types::base64;
 
 use crate::event::Ticket;
-use crate::names::{hex, random};
+use crate::names::random;
 
 /// How far the time of an incoming webhook may be from ours.
 const TOLERANCE_SECONDS: u64 = 300;
@@ -23,7 +23,7 @@ pub(crate) fn key(secret: &str) -> Result<hmac::Key, &'static str> {
 /// `webhook-id`: the same in each attempt and after a send-back, and new in a replay.
 pub(crate) fn delivery_id(Ticket { run, partition, offset, timestamp_ms, route, .. }: &Ticket) -> String {
     let place = format!("{run}/{partition}/{offset}/{timestamp_ms}/{}/{}", route.rule, route.target);
-    format!("msg_{}", hex(&digest::digest(&digest::SHA256, place.as_bytes()).as_ref()[..16]))
+    format!("msg_{}", hex::encode(&digest::digest(&digest::SHA256, place.as_bytes()).as_ref()[..16]))
 }
 
 pub(crate) fn sign(key: &hmac::Key, id: &str, seconds: i64, body: &[u8]) -> String {
@@ -47,7 +47,7 @@ pub(crate) fn verify(secret: &str, headers: [&str; 3], body: &[u8], now_ms: i64)
 /// Takes the header `x-hub-signature-256`.
 pub(crate) fn verify_github(secret: &str, signature: &str, body: &[u8]) -> Result<(), &'static str> {
     let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()), body);
-    let is_signed = Secret::from(signature) == Secret::from(format!("sha256={}", hex(tag.as_ref())));
+    let is_signed = Secret::from(signature) == Secret::from(format!("sha256={}", hex::encode(tag.as_ref())));
     is_signed.then_some(()).ok_or("x-hub-signature-256 does not match")
 }
 

@@ -7,6 +7,7 @@ use connector::{Directories, TaskContext};
 use mqttbytes::QoS;
 use mqttbytes::v4::{Connect, Login};
 use net::tls::{ClientTls, TlsError, TlsSettings};
+use url::Url;
 
 use crate::names::is_string;
 
@@ -118,21 +119,13 @@ fn tls(settings: &Settings, directories: &Directories) -> Result<ClientTls, Prob
 
 impl Uri {
     fn parse(text: &str) -> Option<Self> {
-        let (has_tls, usual_port, rest) = match text.trim_end_matches('/').split_once("://")? {
-            ("tcp" | "mqtt", rest) => (false, "1883", rest),
-            ("ssl" | "mqtts", rest) => (true, "8883", rest),
+        let url = Url::parse(text).ok().filter(|_| !text.contains(['@', ',', '?', '#']))?;
+        let (has_tls, default_port) = match (url.scheme(), url.path().trim_end_matches('/')) {
+            ("tcp" | "mqtt", "") => (false, 1883),
+            ("ssl" | "mqtts", "") => (true, 8883),
             _ => return None,
         };
-        let (host, port) =
-            rest.rsplit_once(':').filter(|_| !rest.ends_with(']')).unwrap_or((rest, usual_port));
-        let is_host = match host.strip_prefix('[') {
-            Some(rest) => rest.strip_suffix(']')?.parse::<std::net::Ipv6Addr>().is_ok(),
-            None => {
-                !host.is_empty()
-                    && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
-            }
-        };
-        is_host.then_some(Self { address: format!("{host}:{}", port.parse::<u16>().ok()?), has_tls })
+        Some(Self { address: format!("{}:{}", url.host()?, url.port().unwrap_or(default_port)), has_tls })
     }
 }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use change_events::TableName;
-use change_events::values::{hex, of_hex};
 use connect_model::Text;
 use connector::Fault;
 use mysql_connection::{Connection, Login, malformed};
@@ -222,7 +221,7 @@ impl Session {
         let sql = format!(
             "SELECT HEX(b), CONVERT({letter} USING utf8mb4) FROM ({candidates}) every WHERE CHAR_LENGTH({letter}) = 1 AND HEX({letter}) = HEX(b)"
         );
-        let entry = |[bytes, letter]: [String; 2]| of_hex(&bytes).zip(letter.chars().next());
+        let entry = |[bytes, letter]: [String; 2]| hex::decode(bytes).ok().zip(letter.chars().next());
         let letters = BTreeMap::from_iter(self.query(&sql).await?.into_iter().filter_map(entry));
         Ok(match width {
             1 => Charset::Bytes(
@@ -265,5 +264,5 @@ pub(crate) fn quoted(name: &TableName) -> String {
 
 /// A string that takes the type and the collation of the column beside it.
 pub(crate) fn literal(text: &str) -> String {
-    format!("_utf8mb4 X'{}'", hex(text.as_bytes()))
+    format!("_utf8mb4 X'{}'", hex::encode(text))
 }

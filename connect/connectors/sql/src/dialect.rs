@@ -55,7 +55,7 @@ impl Dialect {
     }
 
     pub(crate) fn bytes(self, bytes: &[u8]) -> String {
-        format!("{}{}'", self.pick([r"E'\\x", "X'", "X'"]), hex(bytes))
+        format!("{}{}'", self.pick([r"E'\\x", "X'", "X'"]), hex::encode(bytes))
     }
 
     /// What follows an insert, and precedes the assignments for a row that exists. `key` is a list of quoted names.
@@ -69,11 +69,6 @@ impl Dialect {
 
 pub(crate) fn join<T: Borrow<str>>(items: impl IntoIterator<Item = T>, separator: &str) -> String {
     Vec::from_iter(items).join(separator)
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
 }
 
 /// The parts of each path in a list such as `a.b,"c.d"`.

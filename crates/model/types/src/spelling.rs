@@ -9,7 +9,7 @@ pub fn nearest<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str>) ->
     candidates
         .into_iter()
         .filter(is_of_like_length)
-        .map(|candidate| (edit_distance(name, candidate), candidate))
+        .map(|candidate| (strsim::osa_distance(name, candidate), candidate))
         .min_by_key(|(distance, _)| *distance)
         .filter(|(distance, candidate)| *distance * 3 <= candidate.len().min(name.len()))
         .map(|(_, candidate)| candidate)
@@ -18,29 +18,6 @@ pub fn nearest<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str>) ->
 /// The end of a sentence about an unknown name.
 pub fn or_nearest(nearest: Option<&str>) -> String {
     nearest.map_or_else(String::new, |nearest| format!("; did you mean {nearest}?"))
-}
-
-/// How many bytes must be inserted, removed, replaced or swapped with their neighbour to turn `left` into `right` (optimal
-/// string alignment).
-fn edit_distance(left: &str, right: &str) -> usize {
-    let (left, right) = (left.as_bytes(), right.as_bytes());
-    let mut before_last: Vec<usize> = Vec::new();
-    let mut last: Vec<usize> = (0..=right.len()).collect();
-    for line in 0..left.len() {
-        let mut row = vec![line + 1];
-        for column in 0..right.len() {
-            let replaced = last[column] + usize::from(left[line] != right[column]);
-            let mut least = replaced.min(last[column + 1] + 1).min(row[column] + 1);
-            let is_swapped =
-                line > 0 && column > 0 && (left[line - 1], left[line]) == (right[column], right[column - 1]);
-            if is_swapped {
-                least = least.min(before_last[column - 1] + 1);
-            }
-            row.push(least);
-        }
-        before_last = std::mem::replace(&mut last, row);
-    }
-    last[right.len()]
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! The events were recorded for [`TABLE`], with `binlog_row_metadata=FULL` where the server has it.
 
-use change_events::values::of_hex;
-
 use super::Event;
 use crate::catalog::Catalog;
 use crate::values::Charset;
@@ -17,7 +15,7 @@ const MYSQL_9_6: &str = "010160030508fcff003f";
 const MYSQL_8_0_19: &str = "010140030508fcff003f";
 
 fn difference(fields: &[&str], change: (&str, &str)) -> Option<String> {
-    let body = of_hex(&[TYPES, &fields.concat()].concat()).unwrap().into();
+    let body = hex::decode([TYPES, &fields.concat()].concat()).unwrap().into();
     let event = Event { kind: 19, time_s: 0, server_id: 1, size: 0, end: 0, body };
     let metadata = event.table_map(fields.contains(&MARIADB_10_11)).unwrap().1.unwrap();
     let definition = Catalog::definition(&TABLE.replacen(change.0, change.1, 1)).unwrap();

@@ -22,7 +22,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use change_events::settings::Pace;
-use change_events::values::hex;
 use change_events::{Origin, SignalTopic, Snapshots, TableName, now_us};
 use connect_model::{Map, Text};
 use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
@@ -224,7 +223,8 @@ impl Capture<'_> {
             Some(view) => view.place.clone(),
             None => Place { pos: 4, ..self.side.files().await?.into_iter().next().unwrap_or_default() },
         };
-        let id = Text::from(hex(&io::Entropy::from_system().map_err(Fault::temporary)?.bytes16()[..8]));
+        let id =
+            Text::from(hex::encode(&io::Entropy::from_system().map_err(Fault::temporary)?.bytes16()[..8]));
         let entries = self
             .definitions
             .begin_anew(self.site, &mut self.side, &place, view.is_some(), id.clone())

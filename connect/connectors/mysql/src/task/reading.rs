@@ -1,7 +1,6 @@
 //! The query for the rows of a table in the order of its key, so that a snapshot can continue after any row.
 
 use change_events::TableName;
-use change_events::values::{hex, of_hex};
 use connector::Fault;
 use mysql_connection::{Fields, malformed};
 
@@ -115,7 +114,7 @@ impl Order {
                 (_, Cell::Text(text)) if stored(column).is_some() => format!("'{text}"),
                 (_, Cell::Text(text)) => text.to_string(),
                 (_, Cell::Integer(number)) => number.to_string(),
-                (_, Cell::Bytes(bytes)) => hex(bytes),
+                (_, Cell::Bytes(bytes)) => hex::encode(bytes),
                 (_, Cell::Null | Cell::Real(_)) => String::new(),
             };
         self.columns.iter().enumerate().map(text).collect()
@@ -179,14 +178,14 @@ fn constant(column: &Column, text: &str) -> String {
         && text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
         && !text.starts_with("--");
     let is_coded = column.kind != "enum" && stored(column).is_some();
-    match of_hex(text).filter(|_| column.has_bytes() || is_coded) {
+    match hex::decode(text).ok().filter(|_| column.has_bytes() || is_coded) {
         Some(bytes) if is_coded => format!(
             "_{} X'{}'",
             column.charset.replace(|letter: char| !letter.is_ascii_alphanumeric(), ""),
-            hex(&bytes)
+            hex::encode(bytes)
         ),
         None if is_coded => literal(text.strip_prefix('\'').unwrap_or(text)),
-        Some(bytes) => format!("X'{}'", hex(&bytes)),
+        Some(bytes) => format!("X'{}'", hex::encode(bytes)),
         None if is_number
             && (column.kind.ends_with("int")
                 || ["decimal", "year", "enum"].contains(&column.kind.as_str())) =>

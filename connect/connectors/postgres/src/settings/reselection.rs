@@ -1,7 +1,6 @@
 //! The settings for large values that an update has not changed: the placeholder, and Debezium's `ReselectColumnsPostProcessor`.
 
 use change_events::settings::{Filter, Patterns};
-use change_events::values::of_hex;
 use connect_model::settings::{FromSetting, Problems, Settings};
 use connector::Fault;
 
@@ -37,7 +36,7 @@ impl Reselection {
 pub(super) fn placeholder(settings: &Settings) -> Result<Vec<u8>, Problems> {
     let text = settings.text(PLACEHOLDER).unwrap_or("__debezium_unavailable_value");
     text.strip_prefix("hex:")
-        .map_or(Some(text.into()), of_hex)
+        .map_or(Some(text.into()), |digits| hex::decode(digits).ok())
         .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))
 }
 

@@ -2,7 +2,7 @@
 
 use connect_model::{Map, Schema, Type, Value};
 
-use super::{of_hex, structure};
+use super::structure;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Shape {
@@ -121,7 +121,7 @@ fn wkb(head: &[u32], numbers: &[f64]) -> Value {
 /// The bytes, and the reference system that follows the type if a flag says so.
 fn extended_wkb(text: &str) -> Option<Vec<Value>> {
     const HAS_SRID: i32 = 0x2000_0000;
-    let bytes = of_hex(text)?;
+    let bytes = hex::decode(text).ok()?;
     let read = if *bytes.first()? == 0 { i32::from_be_bytes } else { i32::from_le_bytes };
     let word = |at: usize| bytes.get(at..)?.first_chunk().copied().map(read);
     let srid = if word(1)? & HAS_SRID == 0 { None } else { word(5) };

@@ -9,7 +9,7 @@ mod substitutes;
 mod values_test;
 
 pub(crate) use arrays::array_items;
-use change_events::values::{Binary, Number, Temporal, of_hex, structure, uuid_text};
+use change_events::values::{Binary, Number, Temporal, structure, uuid_text};
 use connect_model::Value;
 use geometry::Shape;
 pub(crate) use mapping::Modes;
@@ -56,7 +56,7 @@ impl Kind {
             Self::Number(number) => number.value(text),
             Self::Money(number, scale) => numbers::of_money(*number, text, *scale),
             Self::Temporal(temporal) => temporal.value(text),
-            Self::Bytes(form) => Some(form.value(of_hex(text.strip_prefix("\\x")?)?)),
+            Self::Bytes(form) => Some(form.value(hex::decode(text.strip_prefix("\\x")?).ok()?)),
             Self::Unknown(form) => Some(form.value(text.into())),
             Self::Bits => Some(numbers::of_bits(text)),
             Self::HstoreMap => arrays::hstore(text).map(Value::Map),

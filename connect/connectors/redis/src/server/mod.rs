@@ -63,42 +63,31 @@ impl Url {
 
     /// Reads `HOST[:PORT]`.
     pub(crate) fn of_host(address: &str) -> Option<Self> {
-        let (host, port) =
-            address.rsplit_once(':').filter(|_| !address.ends_with(']')).unwrap_or((address, "6379"));
-        let is_valid = match host.strip_prefix('[') {
-            Some(rest) => rest.strip_suffix(']')?.parse::<std::net::Ipv6Addr>().is_ok(),
-            None => {
-                !host.is_empty()
-                    && host.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._".contains(letter))
-            }
-        };
-        let address = format!("{host}:{}", port.parse::<u16>().ok()?);
-        let server = Server {
-            address,
-            tls: None,
-            user: None,
-            password: None,
-            database: 0,
-            connect_timeout: TIMEOUT,
-            reply_timeout: TIMEOUT,
-        };
-        is_valid.then_some(Self { server, has_tls: false, trusts_all: false })
+        Self::parse(&format!("redis://{address}")).filter(|_| !address.contains(['@', '/']))
     }
 
-    fn parse(url: &str) -> Option<Self> {
+    fn parse(text: &str) -> Option<Self> {
         let (scheme, rest) =
-            url.split_once("://").filter(|(scheme, _)| matches!(*scheme, "redis" | "rediss"))?;
+            text.split_once("://").filter(|(scheme, _)| matches!(*scheme, "redis" | "rediss"))?;
+        // Generated passwords often contain an unescaped `/`, `?` or `#`, which would end the authority of a URL.
         let (login, rest) = rest.rsplit_once('@').unwrap_or(("", rest));
         let (user, password) = login.split_once(':').unwrap_or(("", login));
-        let (address, database) = rest.split_once('/').unwrap_or((rest, ""));
+        let url =
+            url::Url::parse(&format!("redis://{rest}")).ok().filter(|_| !rest.contains([',', '?', '#']))?;
         let decoded = |text: &str| {
             (!text.is_empty()).then(|| percent_decode_str(text).decode_utf8_lossy().into_owned())
         };
         let server = Server {
+            address: format!("{}:{}", url.host()?, url.port().unwrap_or(6379)),
+            tls: None,
             user: decoded(user),
             password: decoded(password).map(Secret::from),
-            database: if database.is_empty() { 0 } else { database.parse().ok()? },
-            ..Self::of_host(address)?.server
+            database: match url.path() {
+                "" | "/" => 0,
+                path => path.strip_prefix('/')?.parse().ok()?,
+            },
+            connect_timeout: TIMEOUT,
+            reply_timeout: TIMEOUT,
         };
         Some(Self { server, has_tls: scheme == "rediss", trusts_all: false })
     }
@@ -119,6 +108,9 @@ mod tests {
         let Url { server, has_tls, .. } = Url::parse("rediss://app:a%2F@b@[::1]/3").unwrap();
         assert_eq!((&*server.address, server.database, has_tls), ("[::1]:6379", 3, true));
         assert_eq!((&*server.user.unwrap(), server.password.unwrap().reveal()), ("app", "a/@b"));
+        let server = Url::parse("redis://a/b?#=@cache_1:7").unwrap().server;
+        assert_eq!((&*server.address, server.password.unwrap().reveal()), ("cache_1:7", "a/b?#="));
+        assert!(["a,b", "a/1", "secret@a", ""].into_iter().all(|host| Url::of_host(host).is_none()));
         for url in
             ["a:1", "redis://", "redis-sentinel://a", "redis://a:1,b:2", "redis://a?db=1", "redis://a/b"]
         {

@@ -2,13 +2,13 @@
 
 use connect_model::Value;
 
-use crate::dialect::{hex, join};
+use crate::dialect::join;
 
 /// An expression.
 pub(super) fn for_mysql(fields: &[Value]) -> Option<String> {
     let (wkb, srid) = binary(fields)?;
     // The stored form does not depend on the order of axes, which differs between the functions of MySQL and MariaDB.
-    Some(format!("X'{}{}'", hex(&srid.to_le_bytes()), hex(wkb)))
+    Some(format!("X'{}{}'", hex::encode(srid.to_le_bytes()), hex::encode(wkb)))
 }
 
 /// The text for a column of this type.
@@ -21,7 +21,7 @@ pub(super) fn for_postgres(type_name: &str, fields: &[Value]) -> Option<String> 
         }
         ("line", [Float64(a), Float64(b), Float64(c)]) => Some(format!("{{{a:?},{b:?},{c:?}}}")),
         ("geometry" | "geography", _) => {
-            binary(fields).map(|(wkb, srid)| format!("SRID={srid};{}", hex(wkb)))
+            binary(fields).map(|(wkb, srid)| format!("SRID={srid};{}", hex::encode(wkb)))
         }
         ("box", _) => Some(join(points(fields)?.into_iter().step_by(2).take(2), ",")),
         ("path", [.., Map(more)]) if more.get("closed") == Some(&"true".into()) => {

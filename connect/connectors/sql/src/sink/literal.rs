@@ -8,7 +8,7 @@ use connect_model::{Decimal, Map, Schema, Value};
 
 use super::column_types::{Slot, meaning};
 use super::geometry;
-use crate::dialect::{Dialect, hex, join};
+use crate::dialect::{Dialect, join};
 use crate::times::{DAY, Micros, date_text, moment_text, read_moment, time_text};
 use crate::url::Url;
 
@@ -122,7 +122,7 @@ fn text<'a>(schema: Option<&Schema>, value: &'a Value, slot: &Slot, url: &Url) -
             let length = schema?.parameter("length").and_then(|length| length.parse().ok());
             bits(bytes, length.filter(|_| !slot.is("varbit")).unwrap_or(1))
         }
-        (Value::Bytes(bytes), _) => format!("\\x{}", hex(bytes)),
+        (Value::Bytes(bytes), _) => format!("\\x{}", hex::encode(bytes)),
         (Value::Array(values), Slot::Array(slot)) => {
             let values: Option<Vec<_>> = values.iter().map(|value| item(items, value, slot, url)).collect();
             format!("{{{}}}", values?.join(if slot.is("box") { ";" } else { "," }))

@@ -96,7 +96,7 @@ impl Witness {
         let sum = |bytes: &[u8]| crc_fast::crc32_iscsi(bytes) & 0xffff;
         let cells = shape.iter().zip(row).take(WITNESS_COLUMNS_MAX);
         let sums = cells.map(|((name, _), cell)| sum(name.as_bytes()) << 16 | cell.as_deref().map_or(0, sum));
-        Self(crate::dialect::hex(&Vec::from_iter(sums.flat_map(u32::to_be_bytes))))
+        Self(hex::encode(Vec::from_iter(sums.flat_map(u32::to_be_bytes))))
     }
 
     /// Whether the rows agree in the columns that both have.

@@ -121,11 +121,7 @@ pub(super) fn value(cell: &[u8], kind: CellType, stamps: Stamps, zone: &Zone) ->
         CellType::Plain(Type::Float32) => Value::Float32(text.parse().ok()?),
         CellType::Plain(Type::Float64) => Value::Float64(text.parse().ok()?),
         CellType::Plain(_) | CellType::Other => text.into(),
-        CellType::Hex => {
-            let bytes =
-                (2..text.len()).step_by(2).map(|at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok());
-            Value::Bytes(bytes.collect::<Option<_>>()?)
-        }
+        CellType::Hex => Value::Bytes(hex::decode(text.get(2..).unwrap_or_default()).ok()?.into()),
         CellType::Bit => Value::Int8((cell.first()? & 1).cast_signed()),
         CellType::Numeric(None) => Decimal::parse(text)?.with_scale(OPEN_SCALE)?.into(),
         CellType::Numeric(Some((_, scale))) | CellType::Decimal { scale, .. } => Decimal::parse(text)?

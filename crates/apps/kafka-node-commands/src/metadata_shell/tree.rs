@@ -160,14 +160,13 @@ fn quotas(image: &MetadataImage) -> Node {
 }
 
 fn users(image: &MetadataImage, mechanism: i8) -> Node {
-    let hex = |bytes: &[u8]| joined(bytes.iter().map(|byte| format!("{byte:02x}")), "");
     let names = image.scram.users().filter(|(of_user, _)| *of_user == mechanism);
     directory(names.filter_map(|(_, name)| image.scram.get(mechanism, name)).map(|it| {
         let text = format!(
             "ScramCredentialData(salt={}, storedKey={}, serverKey={}, iterations={})",
-            hex(&it.salt),
-            hex(&it.stored_key),
-            hex(&it.server_key),
+            hex::encode(&it.salt),
+            hex::encode(&it.stored_key),
+            hex::encode(&it.server_key),
             it.iterations
         );
         (&it.name, Node::text(text))

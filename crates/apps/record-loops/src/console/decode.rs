@@ -66,15 +66,14 @@ impl Form {
 
     /// Decodes the bytes into text; `None` if their length or content does not fit this format. Numbers are big-endian.
     pub(super) fn decode(self, bytes: &[u8]) -> Option<String> {
-        let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
         match (self, bytes.len()) {
             (Self::Integer, 1 | 2 | 4 | 8) => Some(number(bytes).to_string()),
             (Self::Float, 4) => Some(f32::from_be_bytes(bytes.try_into().ok()?).to_string()),
             (Self::Float, 8) => Some(f64::from_be_bytes(bytes.try_into().ok()?).to_string()),
             (Self::Uuid, 16) => {
-                Some([0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex(&bytes[part])).join("-"))
+                Some([0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex::encode(&bytes[part])).join("-"))
             }
-            (Self::Hex, ..=65_536) => Some(hex(bytes)),
+            (Self::Hex, ..=65_536) => Some(hex::encode(bytes)),
             (Self::Cbor, _) => packed::cbor(bytes),
             (Self::MessagePack, _) => packed::message_pack(bytes),
             _ => None,

@@ -141,3 +141,12 @@ fn sentences_are_for_people_and_programs_keep_their_words() {
     assert_eq!(rendered("template={outcome}"), "struck from the list\n");
     assert!(rendered("json").contains("\"struck from the list\""));
 }
+
+#[test]
+fn a_table_aligns_japanese_names_and_combining_accents() {
+    let row = |(name, size): (&str, i64)| Value::object([("name", name.into()), ("size", size.into())]);
+    let rows = [("注文履歴", 7), ("cafe\u{301}", 12), ("orders", 100)].map(row);
+    let mut table = String::new();
+    super::table::write(&mut table, COLUMNS, &rows, super::table::Width::Normal);
+    assert_eq!(table, "NAME      SIZE\n注文履歴     7\ncafe\u{301}        12\norders     100\n");
+}

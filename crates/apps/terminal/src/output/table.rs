@@ -1,6 +1,8 @@
 //! Tables and pages for people: columns are as wide as their widest cell, and numbers are aligned to the right. There are no
 //! colours.
 
+use unicode_width::UnicodeWidthStr;
+
 use super::Value;
 
 /// A column of a table, or a line at the top of a page.
@@ -52,7 +54,7 @@ pub(super) fn write(out: &mut String, columns: &[Column], rows: &[Value], width:
         })
         .collect();
     let widths: Vec<usize> = (0..columns.len())
-        .map(|index| lines.iter().map(|line| line[index].chars().count()).max().unwrap_or(0))
+        .map(|index| lines.iter().map(|line| line[index].width()).max().unwrap_or(0))
         .collect();
     for line in &lines {
         let mut text = String::new();
@@ -60,11 +62,9 @@ pub(super) fn write(out: &mut String, columns: &[Column], rows: &[Value], width:
             if index > 0 {
                 text.push_str("  ");
             }
-            let width = widths[index];
-            match is_number[index] {
-                true => text.push_str(&format!("{cell:>width$}")),
-                false => text.push_str(&format!("{cell:<width$}")),
-            }
+            // The padding of `format!` counts characters, but a terminal gives some of them two columns, or none.
+            let padding = " ".repeat(widths[index] - cell.width());
+            text.extend(if is_number[index] { [&*padding, cell] } else { [&**cell, &padding] });
         }
         out.push_str(text.trim_end());
         out.push('\n');

@@ -56,7 +56,7 @@ impl Signing {
     pub fn signature(&self, secret: &str, request: &str) -> String {
         let text = format!("{ALGORITHM}\n{}\n{}\n{}", self.time, self.scope, sha256(request));
         let parts = self.scope.split('/').chain([text.as_str()]);
-        hex(&parts.fold(format!("AWS4{secret}").into_bytes(), |key, part| {
+        hex::encode(parts.fold(format!("AWS4{secret}").into_bytes(), |key, part| {
             ScramMechanism::Sha256.authenticate(&key, part.as_bytes())
         }))
     }
@@ -64,9 +64,5 @@ impl Signing {
 
 /// A hash as canonical requests have it.
 pub fn sha256(text: &str) -> String {
-    hex(&Sha256::digest(text))
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(text))
 }

@@ -98,8 +98,7 @@ fn printed(id: &str, value: DerValue<'_>) -> String {
             format!("{keyword}={}", escaped(&String::from_utf8_lossy(value.content)))
         }
         _ => {
-            let hex: String = value.encoded.iter().map(|byte| format!("{byte:02x}")).collect();
-            format!("{}=#{hex}", keyword.unwrap_or(&id))
+            format!("{}=#{}", keyword.unwrap_or(&id), hex::encode(value.encoded))
         }
     }
 }

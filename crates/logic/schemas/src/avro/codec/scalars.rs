@@ -100,16 +100,11 @@ fn bytes(value: &Json, logical: Option<Logical>) -> Option<Vec<u8>> {
         (Json::Number(digits), Some(Logical::Decimal(decimal))) => decimal.parse(digits),
         (Json::String(text), Some(Logical::Decimal(decimal))) => match Json::parse(text, Comments::Refused) {
             Ok(Json::Number(digits)) => decimal.parse(&digits),
-            _ => hexadecimal(text.strip_prefix("0x")?),
+            _ => hex::decode(text.strip_prefix("0x")?).ok(),
         },
-        (Json::String(text), Some(Logical::Uuid)) => hexadecimal(&text.replace('-', "")),
+        (Json::String(text), Some(Logical::Uuid)) => hex::decode(text.replace('-', "")).ok(),
         _ => value.as_str()?.chars().map(|character| u8::try_from(character).ok()).collect(),
     }
-}
-
-fn hexadecimal(text: &str) -> Option<Vec<u8>> {
-    let digit = |byte: &u8| char::from(*byte).to_digit(16);
-    text.as_bytes().chunks(2).map(|pair| Some((digit(&pair[0])? * 16 + digit(pair.get(1)?)?) as u8)).collect()
 }
 
 /// Says what the type with this `label` accepts instead of `value`.

@@ -179,10 +179,6 @@ pub fn random_text(random: [u8; 32]) -> String {
 mod tests {
     use super::*;
 
-    fn hex(bytes: &[u8]) -> String {
-        bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-    }
-
     /// What `ScramFormatter` of Apache Kafka 4.3.1 makes of the same.
     #[test]
     fn keys_are_those_that_kafka_keeps() {
@@ -204,7 +200,7 @@ mod tests {
             let salted = mechanism.salted_password("päncil, = ", b"salt", 4096);
             let credential = mechanism.credential(b"salt".to_vec(), 4096, &salted);
             assert_eq!(
-                (hex(&credential.stored_key), hex(&credential.server_key)),
+                (hex::encode(&credential.stored_key), hex::encode(&credential.server_key)),
                 (stored.to_owned(), server.to_owned())
             );
             assert_eq!(format!("{credential:?}"), "ScramCredential { iterations: 4096, .. }");
@@ -215,7 +211,7 @@ mod tests {
     #[test]
     fn a_key_longer_than_a_block_is_hashed_first() {
         let long = ScramMechanism::Sha256.authenticate(&[b'x'; 200], b"m");
-        assert_eq!(hex(&long), "1cf7c658569056962eb299bc386b6515e487bce28eed853bf39e9d302e6d380c");
+        assert_eq!(hex::encode(long), "1cf7c658569056962eb299bc386b6515e487bce28eed853bf39e9d302e6d380c");
     }
 
     #[test]
