@@ -6,6 +6,7 @@ use std::sync::Arc;
 use config::TopicOverrides;
 use metadata::{MetadataImage, MetadataRecord};
 use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogSetting, CatalogTopic};
+use protocol::private_messages::chain::Chain;
 use protocol::private_messages::tail_index::{TailEpoch, TailPiece};
 use protocol::records::access_control_entry_record::AccessControlEntryRecord;
 use protocol::records::config_record::ConfigRecord;
@@ -308,5 +309,60 @@ fn the_dividing_epoch_ends_where_the_last_restore_has_ended() {
         let partitions = vec![CatalogPartition { leader_epoch, ..Default::default() }];
         let epoch = dividing_epoch(&CatalogTopic { partitions, ..Default::default() });
         assert_eq!(epochs.end_of(epoch, Offset(30)).map(|it| it.end_offset), Some(Offset(9)));
+    }
+}
+
+#[test]
+fn a_wrong_chain_breaks_an_invariant() {
+    let chain = Chain { id: 5, replaces_from: 3, end_offset: 10, ..Default::default() };
+    let new = |chain: &Chain, continues| invariants::of_new_chain(chain, Offset(10), continues);
+    assert_eq!(new(&chain, true), None);
+    assert_eq!(new(&chain, false), Some("a chain replaces only chains whose records the log has had"));
+    for wrong in [Chain { end_offset: 11, ..chain.clone() }, Chain { complete_ms: 0, ..chain.clone() }] {
+        assert_eq!(new(&wrong, true), Some("a new chain is incomplete and begins at the log start"));
+    }
+    let piece = TailPiece { chain_id: 6, end_offset: 9, ..Default::default() };
+    assert_eq!(invariants::of_added_piece(&chain, &piece, &chain), None);
+    assert_eq!(
+        invariants::of_added_piece(&chain, &piece, &Chain { id: 6, end_offset: 9, ..Default::default() }),
+        Some("a successor takes over only after it has caught up")
+    );
+}
+
+#[test]
+fn a_wrong_catalog_breaks_an_invariant() {
+    let catalog = |live, deleted, has_archive| Catalog {
+        topics: vec![CatalogTopic::default(); live],
+        deleted: vec![Default::default(); deleted],
+        has_archive,
+        ..Default::default()
+    };
+    for (next, breach) in [
+        (catalog(0, 1, true), None),
+        (catalog(1, 1, true), Some("a topic that exists is never recorded as deleted")),
+        (catalog(0, 0, true), Some("a topic leaves the catalog only as a recorded deletion")),
+        (catalog(1, 0, false), Some("a catalog never forgets the archive")),
+    ] {
+        assert_eq!(invariants::of_catalog(&next, &catalog(1, 0, true)), breach);
+    }
+}
+
+#[test]
+fn a_restored_log_with_a_gap_breaks_an_invariant() {
+    for (start, end, breach) in [
+        (10, 20, None),
+        (11, 20, Some("restored segments leave no gap")),
+        (10, 19, Some("a restored log ends with a whole segment")),
+    ] {
+        let segments = [segment(1, &[(0, 0)], 10), segment(2, &[(0, start)], 20)].map(Arc::new);
+        assert_eq!(invariants::of_segments(&segments, Offset(end)), breach);
+    }
+    for (start, breach) in [(20, None), (21, Some("each restored piece continues the log"))] {
+        let pieces = [(5, 20), (start, 30)].map(|(start_offset, end_offset)| TailPiece {
+            start_offset,
+            end_offset,
+            ..Default::default()
+        });
+        assert_eq!(invariants::of_tail(Offset(10), pieces.iter()), breach);
     }
 }

@@ -9,6 +9,7 @@ use replication::LeaderEpochs;
 use types::{LeaderEpoch, Offset};
 
 use crate::history::{History, epoch_before};
+use crate::invariants;
 
 /// A compacted log is copied anew when its chain has this much more than twice its size.
 const SURPLUS_BYTES: u64 = 16 << 20;
@@ -50,6 +51,7 @@ impl From<Chain> for Chains {
 impl Chains {
     /// Notes that a piece is in the store.
     pub fn add(&mut self, piece: &TailPiece) {
+        let before = self.current.clone();
         for chain in self.successor.iter_mut().chain([&mut self.current]).filter(|it| it.id == piece.chain_id)
         {
             chain.end_offset = piece.end_offset;
@@ -64,6 +66,7 @@ impl Chains {
         if let Some(successor) = self.successor.take_if(|it| it.end_offset >= end_offset) {
             *self = Chain { complete_ms, has_positions, ..successor }.into();
         }
+        debug_assert_eq!(invariants::of_added_piece(&before, piece, &self.current), None);
     }
 }
 
@@ -124,7 +127,12 @@ impl ChainedLog<'_> {
     pub fn new_chain(&self, previous: Option<&Chain>, now_ms: i64) -> Chain {
         let id = now_ms.max(self.chains_from_ms).max(previous.map_or(0, |it| it.id).saturating_add(1));
         let replaces_from = previous.filter(|it| self.is_own(it)).map_or(id, |it| it.replaces_from);
-        Chain { id, replaces_from, end_offset: self.start.0, ..Default::default() }
+        let chain = Chain { id, replaces_from, end_offset: self.start.0, ..Default::default() };
+        debug_assert_eq!(
+            invariants::of_new_chain(&chain, self.start, previous.is_some_and(|it| self.continues(it))),
+            None
+        );
+        chain
     }
 }
 

@@ -8,6 +8,8 @@ use replication::LeaderEpochs;
 use tiering::{Change, Event, Ledger, Lineage, RemoteSegment, SegmentState, Span};
 use types::Offset;
 
+use crate::invariants;
+
 /// What is restored of a partition with gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AtGap {
@@ -63,7 +65,9 @@ impl History {
         };
         let offsets = *start..last.end;
         epochs.truncate_from_end(offsets.end);
-        Self { offsets, epochs, segments: spans.into_iter().map(|(_, span)| span.segment).collect(), gaps }
+        let segments = Vec::from_iter(spans.into_iter().map(|(_, span)| span.segment));
+        debug_assert_eq!(invariants::of_segments(&segments, offsets.end), None);
+        Self { offsets, epochs, segments, gaps }
     }
 
     /// The indexes of the pieces that continue the log, in their order. Each may begin before the end of the previous one.
@@ -71,7 +75,7 @@ impl History {
         let mut later: Vec<usize> = (0..pieces.len()).collect();
         later.sort_by(|a, b| pieces[*b].start_offset.cmp(&pieces[*a].start_offset));
         let (mut end, mut epoch) = (self.offsets.end.0, self.epochs.latest().map(|epoch| epoch.0));
-        let (mut begun, mut chain) = (Vec::new(), Vec::new());
+        let (mut begun, mut chain) = (Vec::new(), Vec::<usize>::new());
         loop {
             begun.extend(std::iter::from_fn(|| later.pop_if(|index| pieces[*index].start_offset <= end)));
             // Two logs with the same epoch at an offset are equal up to there (KIP-101).
@@ -83,6 +87,10 @@ impl History {
             let Some(&next) =
                 begun.iter().max_by_key(|index| (pieces[**index].leader_epoch, pieces[**index].end_offset))
             else {
+                debug_assert_eq!(
+                    invariants::of_tail(self.offsets.end, chain.iter().map(|at| pieces[*at])),
+                    None
+                );
                 return chain;
             };
             let intact = begun.iter().copied().find(|index| mends(pieces[*index], pieces[next]));

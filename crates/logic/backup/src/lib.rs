@@ -17,6 +17,7 @@
 //! | `stretch` | many pieces as one entry in memory |
 //! | `coverage` | whether the archive has all that the catalogs call saved |
 //! | `extent` | which offsets and leader epochs the source had |
+//! | `invariants` | what debug builds check after each step |
 //! | `safeguards` | what a restore must not change or expose in the cluster that it writes to |
 //!
 //! *Invariant:* a restored partition has consecutive offsets of one history of its source.
@@ -29,6 +30,7 @@ mod coverage;
 mod deletion;
 mod extent;
 mod history;
+mod invariants;
 mod ownership;
 mod reversal;
 mod route;

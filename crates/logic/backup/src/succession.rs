@@ -12,6 +12,7 @@ use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogTopi
 use types::Uuid;
 
 use crate::chain::chain_of;
+use crate::invariants;
 use crate::selection::Selection;
 use crate::topic::settings_of;
 
@@ -195,6 +196,7 @@ pub fn complete(catalog: &mut Catalog, previous: &Catalog, cut: Catalog, led: &[
     });
     catalog.deleted =
         remembered.chain(known).filter(|it| topic_in(catalog, &it.name, it.topic_id).is_none()).collect();
+    debug_assert_eq!(invariants::of_catalog(catalog, previous), None);
 }
 
 #[cfg(test)]

@@ -43,7 +43,9 @@ impl Lineage<'_> {
             self.retained_from(log, is_complete, now_ms).min(log.high_watermark).max(log.log_start);
         let is_needless = |entry: &&Entry| self.is_needless(entry, log_start, log.retention, now_ms);
         let needless = self.tier.up_to_epoch(log.leader_epoch).filter(is_needless);
-        Expiry { log_start, segments: needless.map(|entry| entry.segment.clone()).collect() }
+        let expiry = Expiry { log_start, segments: needless.map(|entry| entry.segment.clone()).collect() };
+        debug_assert_eq!(self.breach(log, &expiry, now_ms), None);
+        expiry
     }
 
     fn retained_from(&self, log: &LeaderLog, is_complete: bool, now_ms: i64) -> Offset {
@@ -93,7 +95,7 @@ impl Lineage<'_> {
     }
 }
 
-fn is_old(segment: &RemoteSegment, retention: Extent, now_ms: i64) -> bool {
+pub(crate) fn is_old(segment: &RemoteSegment, retention: Extent, now_ms: i64) -> bool {
     retention.ms >= 0 && segment.max_timestamp_ms < now_ms.saturating_sub(retention.ms)
 }
 

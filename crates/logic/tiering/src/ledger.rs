@@ -25,10 +25,10 @@ pub struct Ledger {
 /// The remote segments of one partition. Segments may overlap, and may belong to logs that have diverged.
 #[derive(Clone, Debug, Default)]
 pub struct Tier {
-    entries: BTreeMap<(Offset, Uuid), Entry>,
-    starts: BTreeMap<Uuid, Offset>,
+    pub(crate) entries: BTreeMap<(Offset, Uuid), Entry>,
+    pub(crate) starts: BTreeMap<Uuid, Offset>,
     /// The keys of `entries` by their [`reach`], so that a wide segment does not lengthen the search among the narrow ones.
-    by_reach: BTreeMap<i64, BTreeSet<(Offset, Uuid)>>,
+    pub(crate) by_reach: BTreeMap<i64, BTreeSet<(Offset, Uuid)>>,
     /// Segments that were deleted before their copy had finished, each with the time of the deletion.
     pub(crate) abandoned: Vec<(Arc<RemoteSegment>, i64)>,
 }
@@ -166,6 +166,7 @@ impl Tier {
         let state = SegmentState::CopyStarted;
         self.entries
             .insert(key, Entry { segment: Arc::new(segment), state, custom_metadata: None, finished: None });
+        debug_assert_eq!(self.breach(None, Some(state)), None);
     }
 
     fn change(&mut self, change: Change, finished: u64) {
@@ -177,7 +178,7 @@ impl Tier {
         if change.remark == Some(Remark::OnlyIfUnfinished) && entry.state != SegmentState::CopyStarted {
             return;
         }
-        entry.state = change.state;
+        let before = std::mem::replace(&mut entry.state, change.state);
         entry.custom_metadata = change.custom_metadata;
         match change.state {
             SegmentState::CopyFinished => entry.finished = Some(finished),
@@ -195,6 +196,7 @@ impl Tier {
             }
             SegmentState::CopyStarted | SegmentState::DeleteStarted => {}
         }
+        debug_assert_eq!(self.breach(Some(before), self.entry(change.id.id).map(|it| it.state)), None);
     }
 }
 

@@ -14,6 +14,7 @@
 //! | `repair` | how a segment that the store has lost is replaced |
 //! | `compaction` | which segments are cleaned, and when |
 //! | `restatement` | what is written again before the first records of the ledger are deleted |
+//! | `invariants` | what debug builds check after each event and each expiry |
 //! | `usage` | the requests to remote storage, and their cost |
 //! | `bill` | what a topic would cost in each storage mode |
 //!
@@ -23,6 +24,7 @@ mod bill;
 mod compaction;
 mod copy_lag;
 mod expiry;
+mod invariants;
 mod ledger;
 mod lineage;
 mod records;

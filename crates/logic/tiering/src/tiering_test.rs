@@ -376,3 +376,43 @@ fn wide_and_narrow_segments_are_found_in_the_order_of_their_starts() {
         assert!(found.eq([900, 12, 9, 40].into_iter().filter(|end| *end > offset)), "{offset}");
     }
 }
+
+#[test]
+fn a_wrong_change_of_the_ledger_breaks_an_invariant() {
+    let mut tier = World::three().0.tier(&partition()).clone();
+    assert_eq!(tier.breach(Some(DeleteStarted), None), None);
+    assert_eq!(
+        tier.breach(Some(DeleteStarted), Some(CopyFinished)),
+        Some("a segment's state never goes back")
+    );
+    assert_eq!(
+        tier.breach(Some(CopyFinished), None),
+        Some("a segment leaves the ledger only after its deletion has started")
+    );
+    tier.starts.pop_first();
+    assert_eq!(tier.breach(None, Some(CopyStarted)), Some("every index lists every segment"));
+}
+
+#[test]
+fn a_wrong_expiry_breaks_an_invariant() {
+    let world = World::three();
+    let log = LeaderLog {
+        leader_epoch: LeaderEpoch(0),
+        log_start: Offset(5),
+        local_start: Offset(20),
+        high_watermark: Offset(40),
+        only_local_bytes: 0,
+        retention: FOREVER,
+    };
+    for (log_start, deleted, breach) in [
+        (10, segment(1, 10, &[(0, 0)]), None),
+        (4, segment(1, 10, &[(0, 0)]), Some("the log start never goes back")),
+        (41, segment(1, 10, &[(0, 0)]), Some("retention stops at the high watermark")),
+        (31, segment(1, 10, &[(0, 0)]), Some("retention stops at the first record that is not copied")),
+        (10, segment(4, 10, &[(1, 0)]), Some("a leader deletes no segment of a later leader")),
+        (19, segment(2, 20, &[(0, 10)]), Some("the last copy of a retained record is never deleted")),
+    ] {
+        let expiry = Expiry { log_start: Offset(log_start), segments: vec![deleted.into()] };
+        assert_eq!(world.lineage().breach(&log, &expiry, 100), breach);
+    }
+}
