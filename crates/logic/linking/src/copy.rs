@@ -88,7 +88,9 @@ pub fn take(records: &Bytes, end: &MirrorEnd, terms: Terms) -> Result<Taken, Fau
         taken.newest_ms = taken.newest_ms.max(Some(header.max_timestamp));
         range.end += header.size();
     }
-    Ok(Taken { batches: records.slice(range), ..taken })
+    taken.batches = records.slice(range);
+    debug_assert_eq!(taken.breach(end, terms), None);
+    Ok(taken)
 }
 
 /// The header of a batch that a log of this cluster may have.

@@ -3,7 +3,7 @@ use record::{Attributes, BatchHeader, HEADER_SIZE};
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Sequence};
 
 use crate::Fault;
-use crate::copy::{Fit, MirrorEnd, Terms, check_epoch_end, fit, take};
+use crate::copy::{Fit, MirrorEnd, Taken, Terms, check_epoch_end, fit, take};
 
 const TERMS: Terms = Terms { leader_epoch: LeaderEpoch(10), may_miss_deletions: false };
 
@@ -106,4 +106,22 @@ fn a_mirror_is_never_cut_or_emptied() {
     };
     assert!(ends(2, 20, false) && ends(-1, -1, false) && ends(1, 25, true));
     assert!(!ends(2, 19, true) && !ends(1, 25, false));
+}
+
+#[test]
+fn taking_a_wrong_batch_breaks_an_invariant() {
+    let goes_back = Some("a mirror's offsets and epochs never go back");
+    let mut old = bytes(&[batch(20, 2)]).to_vec();
+    (old[16], old[17]) = (1, 0);
+    for (batches, breach) in [
+        (bytes(&[batch(20, 2), batch(30, 3)]), None),
+        (bytes(&[batch(10, 2)]), goes_back),
+        (bytes(&[batch(20, 3), batch(30, 2)]), goes_back),
+        (bytes(&[batch(20, 11)]), Some("no batch has a later epoch than the mirror's leader")),
+        (bytes(&[batch(30, 2)]), Some("a mirror skips no offsets that may have had tombstones")),
+        (old.into(), Some("a mirror takes only whole batches in the current format")),
+    ] {
+        let terms = Terms { may_miss_deletions: true, ..TERMS };
+        assert_eq!(Taken { batches, ..Taken::default() }.breach(&end(true), terms), breach);
+    }
 }

@@ -53,7 +53,7 @@ impl Tracked {
             }
             _ => Owner::Both,
         };
-        Self::of(now, by_history, is_used_here)
+        Self::of(stored, now, by_history, is_used_here)
     }
 
     /// After a further sync.
@@ -66,6 +66,7 @@ impl Tracked {
         let (has_moved_here, has_moved_there) =
             (now.here != last.here && !may_be_copy, now.source != last.source);
         Self::of(
+            owner,
             now,
             match (owner, has_moved_here, has_moved_there) {
                 (Owner::Source, false, _) => Owner::Source,
@@ -79,14 +80,16 @@ impl Tracked {
     }
 
     /// What the present decides comes before `by_history`. Members alone prove nothing, because they may read other topics.
-    fn of(now: Observation, by_history: Owner, is_used_here: bool) -> Self {
+    fn of(previous: Owner, now: Observation, by_history: Owner, is_used_here: bool) -> Self {
         let owner = match now.here {
             None => Owner::Source,
             Some(here) if here == now.wanted => Owner::Source,
             Some(here) if here > now.wanted && now.has_members && is_used_here => Owner::Destination,
             Some(_) => by_history,
         };
-        Self { last: now, owner }
+        let tracked = Self { last: now, owner };
+        debug_assert_eq!(tracked.breach(previous, now), None);
+        tracked
     }
 
     /// Whether the link may commit the wanted offset.

@@ -8,6 +8,7 @@
 //! | [`Progress`] | how far a partition is behind |
 //! | [`topic_settings`], [`acls`] | which settings and ACLs are copied |
 //! | [`group_offsets`] | whether the offset of a group follows the source, or belongs to consumers in this cluster |
+//! | `invariants`, [`Promotion`] | what is checked after each step, and before a promotion |
 //!
 //! *Invariant:* a mirror is a prefix of its source, or has a [`Fault`].
 //! *Boundary:* no IO and no clock. `controller` writes the records of links, and `links` talks to the source.
@@ -22,12 +23,14 @@ mod fault;
 pub mod group_offsets;
 #[cfg(test)]
 mod group_offsets_test;
+mod invariants;
 mod progress;
 pub mod selection;
 pub mod settings;
 pub mod topic_settings;
 
 pub use fault::Fault;
+pub use invariants::Promotion;
 pub use progress::Progress;
 
 /// The partitions of one mirror, and of one step of the controller: its records are one batch of the metadata log.

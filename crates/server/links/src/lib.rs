@@ -19,6 +19,8 @@ mod actions;
 mod copying;
 mod figures;
 mod findings;
+#[cfg(test)]
+mod fixture;
 mod link;
 mod mirror;
 mod refusal;

@@ -26,6 +26,17 @@ const LOGS_AT_ONCE: usize = 8;
 #[derive(Debug, Default)]
 pub(crate) struct Reports(BTreeMap<TopicIdPartition, Vec<(NodeId, MirrorReplica)>>);
 
+impl FromIterator<(NodeId, MirrorReplica)> for Reports {
+    fn from_iter<T: IntoIterator<Item = (NodeId, MirrorReplica)>>(replicas: T) -> Self {
+        let mut reports = Self::default();
+        for (node, it) in replicas {
+            let id = TopicIdPartition { topic_id: it.topic_id, partition: PartitionIndex(it.partition) };
+            reports.0.entry(id).or_default().push((node, it));
+        }
+        reports
+    }
+}
+
 impl Reports {
     pub(crate) fn all(&self, topic_id: Uuid, partition: PartitionIndex) -> &[(NodeId, MirrorReplica)] {
         self.0.get(&TopicIdPartition { topic_id, partition }).map_or(&[], Vec::as_slice)
@@ -62,14 +73,8 @@ impl Links {
             }
         };
         let nodes: Vec<_> = image.cluster.unfenced_brokers().map(|it| it.id).collect();
-        let mut reports = Reports::default();
-        for (node, replicas) in nodes.iter().zip(join_all(nodes.iter().map(|node| ask(*node))).await) {
-            for it in replicas.into_iter().flatten() {
-                let id = TopicIdPartition { topic_id: it.topic_id, partition: PartitionIndex(it.partition) };
-                reports.0.entry(id).or_default().push((*node, it));
-            }
-        }
-        reports
+        let answers = nodes.iter().zip(join_all(nodes.iter().map(|node| ask(*node))).await);
+        answers.flat_map(|(node, replicas)| replicas.into_iter().flatten().map(|it| (*node, it))).collect()
     }
 
     /// Reports the partitions of a link that this broker leads, and its replicas of those that are being cut.

@@ -129,3 +129,37 @@ impl Links {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use protocol::private_messages::link_replicas_response::MirrorReplica;
+
+    use super::*;
+    use crate::fixture::{Fixture, reports};
+
+    /// The epoch and the copied end of the next step, if the brokers 1 (the leader) and 2 have settled or not.
+    fn step<const N: usize>(state: LinkState, settled: [(i32, bool); N]) -> Option<(i32, i64)> {
+        let replica = |(node, is_settled): (i32, bool)| {
+            let copied_end = i64::from(node) * 100;
+            (node, MirrorReplica { is_settled, leader_epoch: 4, copied_end, ..Default::default() })
+        };
+        let (fixture, index) = (Fixture::new(), PartitionIndex(0));
+        let mirror = fixture.mirror(state);
+        let changed = ready(mirror, index, &mirror.topic.partitions[&index], &reports(settled.map(replica)))?;
+        Some((changed.epoch, changed.copied_end))
+    }
+
+    #[test]
+    fn a_stopped_mirror_opens_at_the_end_that_its_leader_has_settled() {
+        assert_eq!(step(LinkState::Stopping, [(2, true), (1, true)]), Some((4, 100)));
+        assert_eq!(step(LinkState::Stopping, [(1, false), (2, true)]), None);
+        assert_eq!(step(LinkState::Stopping, []), None);
+    }
+
+    #[test]
+    fn a_cut_waits_for_every_replica() {
+        assert_eq!(step(LinkState::Cutting, [(1, true), (2, true)]).map(|(epoch, _)| epoch), Some(9));
+        assert_eq!(step(LinkState::Cutting, [(1, true), (2, false)]), None);
+        assert_eq!(step(LinkState::Cutting, [(1, true), (3, true)]), None);
+    }
+}

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use linking::Promotion;
 use metadata::MetadataImage;
 use protocol::link_codes::{LinkAction, LinkState, LinkStep};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic, LinkChange};
@@ -18,6 +19,7 @@ use crate::Links;
 use crate::findings::{note, problem, some_of};
 use crate::mirror::{Mirror, mirrors};
 use crate::refusal::Refusal;
+use crate::replicas::Reports;
 use crate::source::{GroupOffsets, LATEST, Source};
 use crate::syncing::groups::GROUPS_AT_ONCE;
 use crate::syncing::{Purpose, Round};
@@ -108,23 +110,16 @@ impl Links {
             return Ok(refusal);
         }
         let is_copied = |mirror: &Mirror<'_>| {
-            let has_end = |index| {
-                let end = after.get(&TopicPartition { topic: mirror.topic.name.clone(), partition: index });
-                reports.of_leader(mirror.topic.id, index).is_some_and(|it| {
-                    end == Some(&Offset(it.end_offset))
-                        && it.source_end == it.end_offset
-                        && it.wait.is_empty()
-                })
-            };
             round
                 .topic(&mirror.topic.name)
                 .is_some_and(|it| it.partitions.len() == mirror.topic.partitions.len())
-                && mirror.topic.partitions.keys().copied().all(has_end)
+                && has_caught_up(mirror, &after, &reports)
         };
         let has_all_topics = !request.topics.is_empty() || round.chosen_names.len() == chosen.len();
         if !has_all_topics || !has_schemas || !chosen.iter().all(is_copied) {
             return Ok(LinkResponse { links: vec![described], ..Default::default() });
         }
+        chosen.iter().for_each(|it| assert_promotable(it, [&before, &after], &reports));
         if !request.is_dry_run {
             self.stop(&record, request, LinkAction::Promote).await?;
         }
@@ -166,6 +161,30 @@ impl Links {
             self.change_all(record.id, LinkStep::Stop, change).await?;
         }
         Ok(())
+    }
+}
+
+/// Whether the leader of each partition has copied up to the source's end, and has seen that end itself.
+fn has_caught_up(mirror: &Mirror<'_>, ends: &Ends, reports: &Reports) -> bool {
+    mirror.topic.partitions.keys().all(|index| {
+        let end = ends.get(&TopicPartition::new(mirror.topic.name.clone(), *index));
+        reports.of_leader(mirror.topic.id, *index).is_some_and(|it| {
+            end == Some(&Offset(it.end_offset)) && it.source_end == it.end_offset && it.wait.is_empty()
+        })
+    })
+}
+
+/// The last check before a step that cannot be undone.
+fn assert_promotable(mirror: &Mirror<'_>, [before, after]: [&Ends; 2], reports: &Reports) {
+    for index in mirror.topic.partitions.keys() {
+        let name = TopicPartition::new(mirror.topic.name.clone(), *index);
+        // `busy_source` does not examine a failed mirror.
+        let before = before.get(&name).filter(|_| mirror.state != LinkState::Failed);
+        let promotion = Promotion {
+            source_ends: [before.copied(), after.get(&name).copied()],
+            mirror_end: reports.of_leader(mirror.topic.id, *index).map(|it| Offset(it.end_offset)),
+        };
+        assert_eq!(promotion.breach(), None, "{name}: {promotion:?}");
     }
 }
 
@@ -327,4 +346,60 @@ async fn busy_groups(
             "stop their consumers, or leave the groups out with groups.exclude",
         )],
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::private_messages::link_replicas_response::MirrorReplica;
+    use types::PartitionIndex;
+
+    use super::*;
+    use crate::fixture::{Fixture, reports};
+
+    fn ends(end: Option<i64>) -> Ends {
+        end.map(|it| (TopicPartition::new("t", PartitionIndex(0)), Offset(it))).into_iter().collect()
+    }
+
+    fn leader(leader_epoch: i32, end_offset: i64, source_end: i64) -> MirrorReplica {
+        MirrorReplica { is_leader: true, leader_epoch, end_offset, source_end, ..Default::default() }
+    }
+
+    #[test]
+    fn a_mirror_has_caught_up_when_its_newest_leader_is_at_the_end_of_the_source() {
+        let fixture = Fixture::new();
+        let check = |end, reports| has_caught_up(&fixture.mirror(LinkState::Mirroring), &ends(end), &reports);
+        assert!(check(Some(7), reports([(1, leader(1, 7, 7))])));
+        assert!(!check(None, reports([(1, leader(1, 7, 7))])));
+        assert!(!check(Some(8), reports([(1, leader(1, 7, 7))])));
+        assert!(!check(Some(7), reports([])));
+        assert!(!check(Some(7), reports([(1, leader(1, 7, -1))])));
+        assert!(!check(Some(7), reports([(1, leader(1, 7, 7)), (2, leader(2, 6, 7))])));
+        assert!(!check(Some(7), reports([(1, MirrorReplica { wait: "held".into(), ..leader(1, 7, 7) })])));
+    }
+
+    #[test]
+    fn a_source_that_is_busy_or_silent_blocks_a_promotion() {
+        let fixture = Fixture::new();
+        for (offsets, expected) in [
+            ([Some(7), Some(7), Some(7)], None),
+            ([Some(6), Some(7), Some(7)], Some("still takes records")),
+            ([Some(7), Some(7), Some(6)], Some("a transaction is open")),
+            ([Some(7), None, Some(7)], Some("does not tell its end")),
+        ] {
+            let found = busy_source(&[fixture.mirror(LinkState::Mirroring)], offsets.map(ends).each_ref());
+            assert_eq!(found.len(), expected.iter().len(), "{found:?}");
+            assert!(found.iter().zip(expected).all(|(it, text)| it.is_problem && it.text.contains(text)));
+        }
+    }
+
+    #[test]
+    #[should_panic(expected = "a promoted mirror has every record of its source")]
+    fn a_mirror_that_is_behind_is_never_promoted() {
+        let (fixture, ends) = (Fixture::new(), ends(Some(8)));
+        assert_promotable(
+            &fixture.mirror(LinkState::Mirroring),
+            [&ends; 2],
+            &reports([(1, leader(1, 7, 8))]),
+        );
+    }
 }
