@@ -26,6 +26,24 @@ pub(crate) enum Role {
     Standby(String),
 }
 
+impl Role {
+    /// Notes the generation in `led` if this server is active.
+    fn of(membership: &Membership, led: &AtomicI32) -> Self {
+        match membership {
+            Membership::Joining => Self::Unknown(None),
+            Membership::Ended => Self::Unknown(Some(ClientError::Closed)),
+            Membership::Failing(error) => Self::Unknown(Some(error.clone())),
+            Membership::Assigned { generation, member_id, assignment } if assignment[..] == *ACTIVE => {
+                led.store(*generation, Relaxed);
+                Self::Active(member_id.clone())
+            }
+            Membership::Assigned { assignment, .. } => {
+                Self::Standby(String::from_utf8_lossy(assignment).into_owned())
+            }
+        }
+    }
+}
+
 pub(crate) struct Election {
     member: Member,
     memberships: watch::Receiver<Membership>,
@@ -64,23 +82,7 @@ impl Election {
     }
 
     pub(crate) fn role(&mut self) -> Role {
-        let membership = self.memberships.borrow_and_update().clone();
-        self.role_in(&membership)
-    }
-
-    fn role_in(&self, membership: &Membership) -> Role {
-        match membership {
-            Membership::Joining => Role::Unknown(None),
-            Membership::Ended => Role::Unknown(Some(ClientError::Closed)),
-            Membership::Failing(error) => Role::Unknown(Some(error.clone())),
-            Membership::Assigned { generation, member_id, assignment } if assignment[..] == *ACTIVE => {
-                self.led.store(*generation, Relaxed);
-                Role::Active(member_id.clone())
-            }
-            Membership::Assigned { assignment, .. } => {
-                Role::Standby(String::from_utf8_lossy(assignment).into_owned())
-            }
-        }
+        Role::of(&self.memberships.borrow_and_update(), &self.led)
     }
 
     pub(crate) async fn change(&mut self) {
@@ -95,7 +97,7 @@ impl Election {
     pub(crate) async fn loss(&self, member: &str) {
         let mut memberships = self.memberships.clone();
         loop {
-            let role = self.role_in(&memberships.borrow_and_update().clone());
+            let role = Role::of(&memberships.borrow_and_update(), &self.led);
             let limit = match role {
                 Role::Active(own) if own == member => Duration::MAX,
                 Role::Unknown(_) => PATIENCE,
@@ -134,5 +136,49 @@ impl Protocol for Candidate {
         let assignment =
             |member| Bytes::copy_from_slice(if member == active { ACTIVE } else { url.as_bytes() });
         members.iter().map(|(member, _)| (member.clone(), assignment(member))).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn candidate(url: &str, led: i32) -> Candidate {
+        Candidate { url: url.to_owned(), led: Arc::new(AtomicI32::new(led)) }
+    }
+
+    /// Runs one generation in which each member's id is its address, and returns the active server as each member sees it.
+    fn elect(generation: i32, candidates: &mut [Candidate]) -> Vec<String> {
+        let members = candidates.iter_mut().map(|it| (it.url.clone(), it.metadata().remove(0).1)).collect();
+        let assignments = candidates[0].assign("standby", members);
+        let roles = assignments.into_iter().zip(&*candidates).map(|((member_id, assignment), it)| {
+            Role::of(&Membership::Assigned { generation, member_id, assignment }, &it.led)
+        });
+        let describe = |role| match role {
+            Role::Active(_) => "self".to_owned(),
+            Role::Standby(url) => url,
+            Role::Unknown(_) => "unknown".to_owned(),
+        };
+        roles.map(describe).collect()
+    }
+
+    #[test]
+    fn the_server_that_was_active_last_stays_active() {
+        let mut candidates = vec![candidate("a", -1), candidate("b", -1)];
+        assert_eq!(elect(10, &mut candidates), ["b", "self"]);
+        candidates.extend([candidate("c", -1), candidate("d", 9)]);
+        assert_eq!(elect(11, &mut candidates), ["b", "self", "b", "b"]);
+        let away = candidates.remove(1);
+        assert_eq!(elect(12, &mut candidates), ["d", "d", "self"]);
+        candidates.push(away);
+        assert_eq!(elect(13, &mut candidates), ["d", "d", "self", "d"]);
+    }
+
+    #[test]
+    fn a_member_with_malformed_metadata_is_never_active() {
+        let stranger = ("z".to_owned(), Bytes::from_static(b"\xff 9"));
+        assert!(candidate("a", -1).assign("standby", vec![stranger.clone()]).is_empty());
+        let assignments = candidate("a", -1).assign("standby", vec![("m".into(), "-1 a".into()), stranger]);
+        assert_eq!(assignments, [("m".to_owned(), Bytes::from(ACTIVE)), ("z".to_owned(), Bytes::from("a"))]);
     }
 }

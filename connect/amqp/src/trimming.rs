@@ -128,14 +128,60 @@ async fn trim_once(hub: &Hub, Topics { admin, settings, .. }: &Topics, age_ms: i
     let is_left = lower(&mut floors, young)
         && lower(&mut floors, of_groups(admin, &format!("{}.", settings.member.group_id)).await?)
         && lower(&mut floors, unsaved(admin).await?);
-    // A queue that was first used in the meantime begins with the oldest record.
-    let now = finished(hub, admin);
-    let still =
-        Vec::from_iter(floors.keys().map(|at| (at.clone(), Offset(now.get(at).map_or(0, |it| it.1)))));
-    if is_left && lower(&mut floors, still) {
-        let before =
-            floors.into_iter().map(|(partition, (_, floor))| (partition, Some(Offset(floor)))).collect();
-        admin.delete_records(&before).await?.into_values().try_for_each(|deleted| deleted.map(drop))?;
+    if is_left {
+        let before = deletions(floors, &finished(hub, admin));
+        if !before.is_empty() {
+            admin.delete_records(&before).await?.into_values().try_for_each(|deleted| deleted.map(drop))?;
+        }
     }
     Ok(())
+}
+
+/// The offsets before which records are deleted. `finished` is newer than `floors`: a queue that was first used in the meantime begins
+/// with the oldest record.
+fn deletions(mut floors: Floors, finished: &Floors) -> BTreeMap<TopicPartition, Option<Offset>> {
+    let finished_end = |partition: &TopicPartition| finished.get(partition).map_or(0, |(_, end)| *end);
+    let needed = Vec::from_iter(floors.keys().map(|at| (at.clone(), Offset(finished_end(at)))));
+    lower(&mut floors, needed);
+    let deletion = |(partition, (_, floor))| {
+        // To a broker, the offset -1 means all records.
+        assert!((1..=finished_end(&partition)).contains(&floor), "only finished messages are trimmed");
+        (partition, Some(Offset(floor)))
+    };
+    floors.into_iter().map(deletion).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn partition(index: i32) -> TopicPartition {
+        TopicPartition::new("q", PartitionIndex(index))
+    }
+
+    /// For the partitions from 0 on.
+    fn floors(offsets: &[(i64, i64)]) -> Floors {
+        (0..).map(partition).zip(offsets.iter().copied()).collect()
+    }
+
+    #[test]
+    fn the_slowest_reader_decides_and_no_reader_raises_a_floor() {
+        let mut left = floors(&[(0, 50), (0, 50), (10, 50), (0, 50)]);
+        let needed = [(0, 30), (0, 20), (0, 40), (1, 70), (2, 10), (3, -1), (9, 5)];
+        assert!(lower(&mut left, needed.map(|(at, offset)| (partition(at), Offset(offset))).into()));
+        assert_eq!(left, floors(&[(0, 20), (0, 50)]));
+        assert!(!lower(&mut left, vec![(partition(0), Offset(0)), (partition(1), Offset(0))]));
+    }
+
+    #[test]
+    fn a_subscription_that_appears_during_a_round_keeps_its_messages() {
+        let before = deletions(floors(&[(0, 50); 3]), &floors(&[(0, 80), (0, 20)]));
+        assert_eq!(before, [(partition(0), Some(Offset(50))), (partition(1), Some(Offset(20)))].into());
+    }
+
+    #[test]
+    #[should_panic(expected = "only finished messages are trimmed")]
+    fn the_offset_that_deletes_all_records_is_never_sent() {
+        deletions(floors(&[(-2, -1)]), &floors(&[(0, 50)]));
+    }
 }

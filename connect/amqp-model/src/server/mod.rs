@@ -11,6 +11,7 @@
 //! | `transactions`, `commits`, `loading` | transactions of clients; those of Kafka, which also store the state; that state at a start |
 //! | `outages`, `stopping` | partitions that take no records; the end of the server |
 //! | `upkeep`, `report` | what time brings; what operators see and do |
+//! | `invariants` | what is checked after each step, and before a queue is trimmed |
 //!
 //! A driver calls [`Server::set_time`], passes on an event, and calls [`Server::advance`]. Then it asks for what is to be done:
 //! [`Server::take_woken`], [`Server::take_sendings`], [`Server::next_read`], [`Server::next_commit`], [`Server::take_notices`].
@@ -25,6 +26,7 @@ mod delivering;
 mod destinations;
 mod detaching;
 mod handshake;
+mod invariants;
 mod loading;
 mod outages;
 mod parts;
@@ -152,6 +154,7 @@ impl Server {
     pub fn advance(&mut self) {
         while let Some(subscription) = self.stirred.pop_first() {
             self.deliver(subscription);
+            debug_assert_eq!(self.breach(subscription), None);
         }
         self.trim_cache();
     }

@@ -137,15 +137,21 @@ impl Server {
                 Vec::from_iter(destination.subscriptions.iter().map(|id| &self.subscriptions[id]));
             let first_open = |it: &crate::store::Subscription| {
                 let of = |progress: &crate::store::Progress| {
-                    if it.is_stored { progress.stored.first_open } else { progress.first_open() }
+                    // After a partition was truncated, the stored position is too high until the next commit.
+                    progress.first_open().min(if it.is_stored {
+                        progress.stored.first_open
+                    } else {
+                        i64::MAX
+                    })
                 };
                 Vec::from_iter(it.partitions.iter().map(of))
             };
             let all = Vec::from_iter(subscriptions.iter().map(|it| first_open(it)));
             let finished = destination.logs.iter().enumerate().filter(|_| record.is_own);
-            let finished = finished
+            let finished: Vec<_> = finished
                 .map(|(at, log)| log.start..all.iter().map(|it| it[at]).fold(log.end, i64::min))
                 .collect();
+            assert_eq!(self.breach_of_trim(destination, &finished), None);
             let groups = subscriptions.iter().zip(all).filter(|(it, _)| it.is_stored);
             let groups = groups.map(|(it, offsets)| (it.group(&record.topic), offsets)).collect();
             positions.push(Position {
