@@ -116,6 +116,26 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     (
+        "backup-service",
+        4,
+        &[
+            "types",
+            "record",
+            "protocol",
+            "config",
+            "metadata",
+            "metrics",
+            "replication",
+            "tiering",
+            "diskless",
+            "backup",
+            "io",
+            "storage",
+            "remote-storage",
+            "broker",
+        ],
+    ),
+    (
         "links",
         4,
         &[
@@ -139,6 +159,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "handlers",
         5,
         &[
+            "backup-service",
             "links",
             "metrics",
             "types",
@@ -181,6 +202,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "node",
         6,
         &[
+            "backup-service",
             "links",
             "types",
             "config",
@@ -249,9 +271,32 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     (
+        "operations",
+        7,
+        &[
+            "types",
+            "waits",
+            "config",
+            "metadata",
+            "security",
+            "io",
+            "client",
+            "terminal",
+            "tiering",
+            "balance",
+            "schemas",
+            "web",
+            "registry-client",
+            "connection",
+            "record-formats",
+            "audit",
+        ],
+    ),
+    (
         "commands",
         7,
         &[
+            "operations",
             "types",
             "waits",
             "config",
@@ -305,6 +350,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "client",
             "registry-client",
             "terminal",
+            "operations",
             "commands",
             "connection",
             "record-formats",
@@ -384,6 +430,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "node",
             "client",
             "terminal",
+            "operations",
             "commands",
             "kafka-commands",
             "kcat",
@@ -481,7 +528,7 @@ fn every_edge_between_crates_is_allowed() {
 
 /// Crates that are edited often, and the crates that such an edit must not rebuild.
 const INDEPENDENT: [(&str, &[&str]); 3] = [
-    ("commands", &["kcat", "kafka-commands"]),
+    ("operations", &["kcat", "kafka-commands"]),
     ("kafka-commands", &["web-console"]),
     ("controller", &["commands", "kafka-commands", "kcat", "web-console", "connection", "record-formats"]),
 ];
