@@ -93,6 +93,10 @@ fn keeps_out(error: &ClientError) -> bool {
 /// Without the address, which is shown beside it.
 fn reason(error: ClientError) -> String {
     match error {
+        ClientError::Unreachable { reason, .. } if error.is_tls_failure() => format!("TLS fails: {reason}"),
+        ClientError::Unreachable { reason, .. } if error.is_login_refused() => {
+            format!("it refuses the login: {reason}")
+        }
         ClientError::Unreachable { reason, .. } | ClientError::Disconnected { reason, .. } => reason,
         ClientError::Timeout { after, .. } => {
             format!("it accepts connections, and does not answer within {} s", after.as_secs())

@@ -150,10 +150,6 @@ fn refuse(
     is_refused: &dyn Fn(&TopicDescription) -> bool,
 ) {
     for (name, topic) in topics.iter_mut().filter(|(_, topic)| topic.as_ref().is_ok_and(is_refused)) {
-        *topic = Err(ClientError::Topic {
-            subject: format!("topic {name}"),
-            code,
-            message: Some(reason.to_owned()),
-        });
+        *topic = Err(ClientError::topic(format!("topic {name}"), code, Some(reason.to_owned())));
     }
 }

@@ -41,7 +41,7 @@ impl Right {
         if allowed.is_none_or(|allowed| allowed & self.bits != 0) {
             return Ok(());
         }
-        Err(ClientError::Topic { subject, code, message: None }.with_missing_operation(self.name))
+        Err(ClientError::topic(subject, code, None).with_missing_operation(self.name))
     }
 }
 

@@ -68,11 +68,7 @@ impl Tiering {
         let added = self.unfit_for(&partition.topic).iter().find(|id| to.contains(id) && !from.contains(id));
         added.map_or(Ok(()), |id| {
             let message = Some(format!("the topic is tiered, and broker {id} has {HAS_STORE}=false"));
-            Err(ClientError::Topic {
-                subject: partition.to_string(),
-                code: ErrorCode::InvalidConfig,
-                message,
-            })
+            Err(ClientError::topic(partition.to_string(), ErrorCode::InvalidConfig, message))
         })
     }
 }

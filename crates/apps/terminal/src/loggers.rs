@@ -21,6 +21,7 @@ const LOGGERS: LoggerTable = &[
         "kafka.server",
         &[
             "audit_trail",
+            "backup_service",
             "broker",
             "cloud_storage",
             "handlers",
@@ -34,6 +35,7 @@ const LOGGERS: LoggerTable = &[
             "kafka_commands",
             "kafka_node_commands",
             "kcat",
+            "operations",
             "record_formats",
             "terminal",
             "web_console",

@@ -51,11 +51,11 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
 fn deletable(described: Outcomes<String, Described>) -> Outcomes<String, ()> {
     let verdict = |name: &str, group: Described| match group.common.members.len() {
         0 => Ok(()),
-        members => Err(ClientError::Topic {
-            subject: format!("group {name}"),
-            code: ErrorCode::NonEmptyGroup,
-            message: Some(format!("it has {}", words::counted(members, "member"))),
-        }),
+        members => Err(ClientError::topic(
+            format!("group {name}"),
+            ErrorCode::NonEmptyGroup,
+            Some(format!("it has {}", words::counted(members, "member"))),
+        )),
     };
     described
         .into_iter()

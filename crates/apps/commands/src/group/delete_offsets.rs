@@ -76,5 +76,5 @@ fn deletable(group: Option<&GroupDescription>, partition: &TopicPartition) -> Re
         _ if assigned.any(|(topic, _)| **topic == *partition.topic) => ErrorCode::GroupSubscribedToTopic,
         _ => return Ok(()),
     };
-    Err(ClientError::Topic { subject: partition.to_string(), code, message: None })
+    Err(ClientError::topic(partition.to_string(), code, None))
 }

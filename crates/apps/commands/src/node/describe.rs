@@ -34,7 +34,7 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
     let directories = caller.ask(&arguments.ask, async |admin| {
         let node = NodeId(arguments.node);
         missing::expect_broker(admin, node).await?;
-        Ok(admin.describe_log_dirs(node, ReplicaFilter::ALL).await?)
+        Ok(admin.describe_log_dirs(node, ReplicaFilter::All).await?)
     })?;
     let item = Value::object([
         ("name", arguments.node.into()),

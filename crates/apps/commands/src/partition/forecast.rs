@@ -24,7 +24,7 @@ pub(super) async fn elections(
             leaders.push(format!("{name} by node {leader}{former}"));
             lossy.push(name.clone());
         }
-        let refusal = |code| ClientError::Topic { subject: name.to_string(), code, message: None };
+        let refusal = |code| ClientError::topic(name.to_string(), code, None);
         outcomes.insert(name.clone(), leader.map(drop).map_err(refusal));
     }
     if !lossy.is_empty() {

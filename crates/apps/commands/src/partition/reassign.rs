@@ -104,7 +104,7 @@ async fn movable(admin: &Admin, moves: &Moves) -> Result<Outcomes<TopicPartition
                 Some(node) => (ErrorCode::InvalidReplicaAssignment, format!("there is no broker {node}")),
             },
         };
-        Err(ClientError::Topic { subject: partition.to_string(), code, message: Some(message) })
+        Err(ClientError::topic(partition.to_string(), code, Some(message)))
     };
     let verdicts =
         moves.iter().map(|(partition, nodes)| (partition.clone(), verdict(partition, nodes.as_ref())));

@@ -32,7 +32,7 @@ pub(super) async fn count(
         && topic.partition(PartitionIndex(partition)).is_none()
     {
         let (topic, partitions) = (name.to_owned(), topic.partitions.len() as i32);
-        return Err(ClientError::NoSuchPartition { topic, partition, partitions }.into());
+        return Err(ClientError::no_such_partition(topic, partition, partitions).into());
     }
     let admin = Admin::new(client);
     let partition = arguments.partition.map(PartitionIndex);

@@ -91,8 +91,7 @@ pub(crate) fn storage(arguments: &StorageArguments, caller: &Caller<'_>) -> Resu
 #[io::boxed]
 async fn read(admin: &Admin, topic: &str) -> Result<Storage, ClientError> {
     let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, topic)]).await?;
-    let lacking =
-        || ClientError::Malformed { api: "DescribeConfigs", reason: "it lacks the topic".to_owned() };
+    let lacking = || ClientError::malformed("DescribeConfigs", "it lacks the topic".to_owned());
     Ok(Storage::of(&described.into_values().next().ok_or_else(lacking)??))
 }
 

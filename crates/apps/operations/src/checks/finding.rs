@@ -64,10 +64,10 @@ impl Finding {
             () => State::Problem,
         };
         let seen = match error {
-            ClientError::Timeout { address, api, after } => {
+            ClientError::Timeout { address, api, after, .. } => {
                 format!("no answer to {api} from {address} within {} s", after.as_secs())
             }
-            ClientError::Server { api, code } => {
+            ClientError::Server { api, code, .. } => {
                 missing_right::of(api, *code).unwrap_or_else(|| error.to_string())
             }
             error => error.to_string(),

@@ -55,7 +55,7 @@ mod tests {
 
     fn seen(hmacs: &[&str]) -> Vec<String> {
         let answer = |hmac: &&str| match *hmac {
-            "disabled" => Err(ClientError::Server { api: "", code: ErrorCode::DelegationTokenAuthDisabled }),
+            "disabled" => Err(ClientError::server("", ErrorCode::DelegationTokenAuthDisabled)),
             "behind" => Ok(Vec::new()),
             hmac => Ok(vec![DelegationToken {
                 id: "id".to_owned(),

@@ -90,11 +90,7 @@ pub async fn delete_records(
         if let Some(Err(ClientError::Topic { code, message, .. })) = topics.get(&*partition.topic)
             && (effect == Effect::ValidateOnly || outcome.as_ref().is_err_and(|it| it.code() == Some(*code)))
         {
-            *outcome = Err(ClientError::Topic {
-                subject: partition.to_string(),
-                code: *code,
-                message: message.clone(),
-            });
+            *outcome = Err(ClientError::topic(partition.to_string(), *code, message.clone()));
         }
     }
     Ok(outcomes)
@@ -108,11 +104,9 @@ async fn within_logs(
     let ends = cuts.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await?;
     let verdict = |partition: &TopicPartition, end: Offset| match cuts.get(partition).copied().flatten() {
-        Some(cut) if cut > end => Err(ClientError::Topic {
-            subject: partition.to_string(),
-            code: ErrorCode::OffsetOutOfRange,
-            message: None,
-        }),
+        Some(cut) if cut > end => {
+            Err(ClientError::topic(partition.to_string(), ErrorCode::OffsetOutOfRange, None))
+        }
         cut => Ok(cut.unwrap_or(end)),
     };
     let verdicts = ends.into_iter().map(|(partition, listed)| {

@@ -35,7 +35,7 @@ pub async fn check_cancellations(
         if settings.get(&*name.topic).is_some_and(|value| value == "false") {
             let message = Some(format!("none of its former replicas is in sync, and {UNCLEAN} is false"));
             let (subject, code) = (name.to_string(), ErrorCode::InvalidReplicaAssignment);
-            refusals.insert(name, Err(ClientError::Topic { subject, code, message }));
+            refusals.insert(name, Err(ClientError::topic(subject, code, message)));
         } else {
             lossy.push(name);
         }

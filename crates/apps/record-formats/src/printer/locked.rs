@@ -16,7 +16,7 @@ impl Printer {
         let mut count = 0;
         let ended = records.iter().try_for_each(|record| {
             let written = with_view(record, |view| self.write_if_wanted(&record.partition, None, view));
-            written.map_err(|error| ClientError::Batch { reason: error.to_string() })?.map(|()| count += 1)
+            written.map_err(|error| ClientError::batch(error.to_string()))?.map(|()| count += 1)
         });
         let ended = self.output.flush().map_err(Stop::Output).and(ended);
         if matches!(ended, Err(Stop::Output(_))) {

@@ -97,6 +97,8 @@ pub enum CallError {
         address: String,
         /// What it says, or why there was no login.
         reason: String,
+        /// Whether the client got no Kerberos ticket, so that the node was not contacted.
+        lacks_ticket: bool,
     },
     /// The listener does not have the SASL mechanism of the login. No credentials were sent.
     #[error("{address} refuses the login: it does not accept {mechanism}, but {}", accepted.join(", "))]

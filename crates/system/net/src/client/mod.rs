@@ -15,4 +15,4 @@ pub use api_connection::{ApiConnection, ApiConnectionSettings, CallError, Expect
 pub use connection::{Connection, ConnectionSettings, PendingResponse, Traffic};
 pub use connector::{Connector, OpeningStream, Stream, TlsConnector};
 pub use error::ConnectionError;
-pub use sasl::{NO_TICKET, SaslLogin, TokenSource};
+pub use sasl::{SaslLogin, TokenSource};

@@ -17,7 +17,7 @@ use types::ErrorCode;
 use super::{ApiConnection, CallError};
 
 /// Begins the reason of a login that has failed before the server was asked.
-pub const NO_TICKET: &str = "no Kerberos ticket";
+const NO_TICKET: &str = "no Kerberos ticket";
 
 /// Gives the tokens for logins with OAUTHBEARER.
 pub trait TokenSource: Send + Sync {
@@ -83,7 +83,9 @@ impl SaslLogin {
 
     /// The beginning of an authentication. A token or a ticket may have to be fetched, so this comes before the connection.
     pub(super) async fn begin(&self, address: &str, kdc_timeout: Duration) -> Result<BegunLogin, CallError> {
-        let refused = |reason| CallError::NotAuthenticated { address: address.to_owned(), reason };
+        let lacks_ticket = matches!(self, Self::Gssapi(_));
+        let refused =
+            |reason| CallError::NotAuthenticated { address: address.to_owned(), reason, lacks_ticket };
         let (exchange, message) = match self {
             Self::Gssapi(initiator) => {
                 let retriable = |reason| CallError::Unreachable { address: address.to_owned(), reason };
@@ -155,8 +157,11 @@ impl BegunLogin {
         self,
         connection: &ApiConnection,
     ) -> Result<Option<Duration>, CallError> {
-        let refused =
-            |reason: String| CallError::NotAuthenticated { address: connection.address().to_owned(), reason };
+        let refused = |reason: String| CallError::NotAuthenticated {
+            address: connection.address().to_owned(),
+            reason,
+            lacks_ticket: false,
+        };
         let Self { mechanism, mut exchange, mut message } = self;
         let handshake = SaslHandshakeRequest { mechanism: mechanism.name().to_owned() };
         let answer = connection.call(&handshake).await?;

@@ -62,7 +62,7 @@ impl Reset<'_> {
         if self.arguments.execute && is_active {
             // The coordinator would refuse each partition, because the request has no member id.
             let subject = format!("group {group}");
-            let refused = ClientError::Topic { subject, code: ErrorCode::NonEmptyGroup, message: None };
+            let refused = ClientError::topic(subject, ErrorCode::NonEmptyGroup, None);
             return Err(refused.into());
         }
         let committed = found.offsets().await?;

@@ -128,7 +128,7 @@ impl Sending<'_> {
                     results.push((
                         partition,
                         batch,
-                        Fate::Refused(ClientError::DeliveryTimeout { after, last }),
+                        Fate::Refused(ClientError::delivery_timeout(after, last)),
                     ));
                 }
                 Err(error) => results.push((partition, batch, Fate::Refused(error))),
