@@ -188,7 +188,7 @@ impl Call {
     }
 
     fn read_body<T>(&self, read: fn(&[u8]) -> Result<T, String>) -> Outcome<T> {
-        let json = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
+        let json = types::text::without_bom(&self.body);
         read(json).map_err(|error| Error::Invalid(format!("the body: {error:.500}")))
     }
 

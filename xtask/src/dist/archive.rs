@@ -16,16 +16,12 @@ pub fn gzip(content: &[u8]) -> Vec<u8> {
 
 /// The SHA-256 of `content`, in hexadecimal.
 pub fn sha256(content: &[u8]) -> String {
-    hexadecimal(&Sha256::digest(content))
+    hex::encode(Sha256::digest(content))
 }
 
 /// The MD5 of `content`, in hexadecimal. Debian's tools find damaged files with it; it protects nothing.
 pub fn md5(content: &[u8]) -> String {
-    hexadecimal(&Md5::digest(content))
-}
-
-fn hexadecimal(digest: &[u8]) -> String {
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Md5::digest(content))
 }
 
 /// What `sha256sum --check` reads: a line for each of `files`, which are names with contents.

@@ -55,7 +55,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io", "kerberos", "kerberos-login"]),
     ("web", 3, &["types", "io", "security", "net"]),
     ("web-api", 3, &["types", "io", "net", "web"]),
-    ("kerberos-login", 3, &["security", "kerberos", "io"]),
+    ("kerberos-login", 3, &["types", "security", "kerberos", "io"]),
     ("oauth", 3, &["types", "security", "io", "net", "web"]),
     (
         "remote-storage",
@@ -230,17 +230,18 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "web-api",
         ],
     ),
-    ("terminal", 7, &["types", "config", "io", "client", "java-pattern"]),
+    ("terminal", 7, &["json-reader", "types", "config", "io", "client", "java-pattern"]),
     (
         "connection",
         7,
         &["types", "config", "security", "io", "net", "web", "client", "terminal", "audit", "audit-trail"],
     ),
-    ("internal-records", 7, &["types", "protocol", "tiering"]),
+    ("internal-records", 7, &["json-reader", "types", "protocol", "tiering"]),
     (
         "record-formats",
         7,
         &[
+            "json-reader",
             "types",
             "record",
             "config",

@@ -23,7 +23,7 @@ impl Session {
     /// The event is JSON: a CloudEvent, of which attributes may be missing, or an envelope of EventBridge.
     pub(crate) async fn test_rule(&self, bus: &str, name: &str, event: &Bytes) -> Outcome<Value> {
         let state = self.state(bus, Read).await?;
-        let json = str::from_utf8(event).map_err(Error::invalid)?.trim_start_matches('\u{feff}');
+        let json = str::from_utf8(types::text::without_bom(event)).map_err(Error::invalid)?;
         let (rule, members) = (state.rule(name)?, Members::parse(json).map_err(Error::Invalid)?);
         let ticket = Ticket { timestamp_ms: Clock::System.now_ms(), ..Ticket::default() };
         let published = || members.binary().and_then(Message::checked).ok();

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use net::client::SaslLogin;
 use security::Secret;
+use types::Backoff;
 
 use client_security::{ClientSecurity, token_login};
 
@@ -141,9 +142,12 @@ impl ClientConfig {
     /// The pause before the next attempt after `failures` failed ones. It varies by up to 20 %, so that
     /// clients which failed at the same time do not retry at the same time (KIP-580).
     pub(crate) fn backoff(&self, failures: u32) -> Duration {
-        let doubled = self.retry_backoff.saturating_mul(1 << failures.saturating_sub(1).min(16));
-        let percent = 80 + self.entropy.as_ref().map_or(20, |entropy| entropy.below(41) as u32);
-        (doubled.min(self.retry_backoff_max) * percent / 100).min(self.retry_backoff_max)
+        let backoff = Backoff { first: self.retry_backoff, max: self.retry_backoff_max };
+        let retries = failures.saturating_sub(1);
+        match &self.entropy {
+            Some(entropy) => backoff.jittered(retries, |end| entropy.below(end)),
+            None => backoff.delay(retries),
+        }
     }
 
     /// Without random variation, for tests that measure time.

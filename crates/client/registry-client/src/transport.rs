@@ -6,6 +6,7 @@ use bytes::Bytes;
 use net::tls::ClientTls;
 use schemas::json::{Comments, Json};
 use tokio::time::{Instant, sleep};
+use types::Backoff;
 use web::client::header::{self, HeaderMap, HeaderValue};
 use web::client::{
     Client, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, StatusCode,
@@ -68,8 +69,8 @@ impl Transport {
 
     pub async fn send(&self, call: &Call) -> Outcome<Json> {
         let (began, first) = (Instant::now(), self.preferred.load(Ordering::Relaxed));
-        let (mut retries, mut wait, mut of_reached_node) =
-            (self.settings.retries, self.settings.retry_wait, None);
+        let backoff = Backoff { first: self.settings.retry_wait, max: std::time::Duration::MAX };
+        let (mut retries, mut wait, mut of_reached_node) = (self.settings.retries, backoff.first, None);
         loop {
             let mut unreachable = Vec::new();
             let mut pause = wait;
@@ -94,7 +95,7 @@ impl Transport {
             }
             tracing::debug!(path = call.path, "a request to the schema registry is repeated");
             sleep(pause).await;
-            (retries, wait) = (retries - 1, wait.saturating_mul(2));
+            (retries, wait) = (retries - 1, backoff.after(wait));
         }
     }
 

@@ -12,7 +12,7 @@ use metadata::{ControllerRegistration, MetadataImage};
 use protocol::messages::controller_registration_request::{ControllerRegistrationRequest, Feature, Listener};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use types::ErrorCode;
+use types::{Backoff, ErrorCode};
 
 use crate::lifecycle::error_of;
 
@@ -20,10 +20,8 @@ use crate::lifecycle::error_of;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a registration may take to show in the metadata, before it is sent again.
 const IMAGE_TIMEOUT: Duration = Duration::from_secs(20);
-/// The first pause after a failure; it doubles with each further one (as in Kafka).
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-/// The longest pause.
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The delays after failures, as in Kafka.
+const BACKOFF: Backoff = Backoff::from_millis(100, 60_000);
 
 /// Registers `own` whenever `images` lack it. Ends with the metadata.
 #[io::boxed]
@@ -33,7 +31,7 @@ pub async fn run(
     mut images: watch::Receiver<Arc<MetadataImage>>,
 ) {
     let request = request(&own);
-    let mut pause = PAUSE_MIN;
+    let mut pause = BACKOFF.first;
     while images.wait_for(|image| is_missing(image, &own)).await.is_ok() {
         let error = match controller.call(&request, CALL_TIMEOUT).await {
             Ok(response) => match error_of(response.error_code) {
@@ -43,7 +41,7 @@ pub async fn run(
                     if timeout(IMAGE_TIMEOUT, is_known).await == Ok(false) {
                         return;
                     }
-                    pause = PAUSE_MIN;
+                    pause = BACKOFF.first;
                     continue;
                 }
                 error => format!("{error}: {}", response.error_message.unwrap_or_default()),
@@ -53,7 +51,7 @@ pub async fn run(
         };
         tracing::warn!(error, "the active controller has not registered this one; it is asked again");
         sleep(pause).await;
-        pause = (pause * 2).min(PAUSE_MAX);
+        pause = BACKOFF.after(pause);
     }
 }
 

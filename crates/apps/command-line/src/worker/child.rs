@@ -13,11 +13,10 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use terminal::properties_file;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
-use types::{Condvar, Mutex};
+use types::{Backoff, Condvar, Mutex};
 
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-/// After a life of this length, the pause is the shortest again.
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The delays before restarts. They start over after a process has lived longer than the maximum.
+const BACKOFF: Backoff = Backoff::from_millis(100, 10_000);
 /// How long the node waits for the worker's address. In a larger cluster, the worker waits for other nodes.
 const START_TIME: Duration = Duration::from_secs(5);
 /// How long tasks may take for their last commits.
@@ -130,7 +129,7 @@ impl Control {
 }
 
 fn keep_running(mut launch: Launch, control: &Control, state: &watch::Sender<State>) {
-    let mut pause = PAUSE_MIN;
+    let mut pause = BACKOFF.first;
     loop {
         let began = Instant::now();
         let reason = match run(&mut launch, control, state) {
@@ -145,7 +144,7 @@ fn keep_running(mut launch: Launch, control: &Control, state: &watch::Sender<Sta
         if let State::Listening(url) = { state.borrow().clone() } {
             state.send_replace(State::Restarting(url));
         }
-        pause = if began.elapsed() > PAUSE_MAX { PAUSE_MIN } else { PAUSE_MAX.min(pause * 2) };
+        pause = if began.elapsed() > BACKOFF.max { BACKOFF.first } else { BACKOFF.after(pause) };
         let help = matches!(*state.borrow(), State::Restarting(_))
             .then_some("if the brokers refuse the logins of the services, run milena security grant");
         tracing::warn!(reason, help, pause_ms = pause.as_millis(), "{} is started again", launch.title);

@@ -32,7 +32,7 @@ pub(super) fn read_file(path: &Path, each: &mut dyn FnMut(&[u8])) -> std::io::Re
             file.skip_until(b'\n')?;
             each(&[]);
         } else if !line.trim_ascii().is_empty() {
-            each(line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line));
+            each(types::text::without_bom(&line));
         }
         line.clear();
     }

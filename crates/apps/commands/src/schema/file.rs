@@ -29,7 +29,7 @@ pub(super) fn of_text(
     path: &Path,
     schema_type: Option<SchemaType>,
 ) -> Result<SchemaText, Failure> {
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let text = types::text::decode_lossy(text.as_bytes()).replace("\r\n", "\n");
     if text.trim().is_empty() {
         return Err(invalid(path, &"it is empty"));
     }

@@ -24,7 +24,7 @@ impl Definition {
     /// # Errors
     /// If the text is malformed, or has several connectors.
     pub fn parse(text: &str) -> Result<Self, Failure> {
-        let text = text.trim_start_matches('\u{feff}');
+        let text = &*types::text::decode_lossy(text.as_bytes());
         let parsed =
             if text.trim_start().starts_with(['{', '[', '/']) { of_json(text) } else { of_properties(text) };
         parsed.map_err(|reason| Failure::usage("connector", reason))

@@ -15,7 +15,7 @@ use share_coordinator::{
     WriteState, state_batches,
 };
 use tokio::time::{Instant, sleep, timeout_at};
-use types::{ErrorCode, LeaderEpoch, Offset};
+use types::{Backoff, ErrorCode, LeaderEpoch, Offset};
 
 use super::ShareGroups;
 use crate::CoordinatorTopic;
@@ -27,11 +27,8 @@ use crate::coordinators::{Asked, Unavailable};
 /// coordinator's error. After each timeout, the driver task of a share partition checks whether it is still needed, and calls again.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The first pause between two attempts. The pause doubles with each attempt.
-const PAUSE_MIN: Duration = Duration::from_millis(10);
-
-/// The longest pause between two attempts.
-const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// The delays between attempts.
+const BACKOFF: Backoff = Backoff::from_millis(10, 1_000);
 
 /// Whether a call that has failed with `error` may succeed when retried.
 pub(super) fn is_temporary(error: ErrorCode) -> bool {
@@ -133,7 +130,7 @@ impl ShareGroups {
         request: &R,
     ) -> Result<R::Answer, ErrorCode> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
-        let mut pause = PAUSE_MIN;
+        let mut pause = BACKOFF.first;
         loop {
             match timeout_at(deadline, self.attempt(key, request)).await {
                 Ok(Err(error)) if is_temporary(error) && Instant::now() + pause < deadline => {
@@ -141,7 +138,7 @@ impl ShareGroups {
                 }
                 answer => return answer.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable)),
             }
-            pause = PAUSE_MAX.min(pause * 2);
+            pause = BACKOFF.after(pause);
         }
     }
 

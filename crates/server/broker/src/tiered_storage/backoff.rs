@@ -48,7 +48,7 @@ impl Pause {
     }
 
     fn doubled(self, length_max: Duration) -> Self {
-        Self::of(self.length.saturating_mul(2).min(length_max))
+        Self::of(types::Backoff { first: self.length, max: length_max }.delay(1))
     }
 }
 
