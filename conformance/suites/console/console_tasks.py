@@ -99,7 +99,7 @@ def skip_record(hands: Mouse, node: Node) -> None:
     expect(hands.tab.rows().first).to_contain_text("order-13")
     hands.to_group(f"stuck-{hands.name}")
     hands.follow("Reset offsets")
-    hands.choose("Move to", "a number of records from now")
+    hands.choose("Move to", "a number of records from the committed offset")
     hands.type("Offset, or number of records", "1")
     hands.confirm("Reset offsets")
     equal(witness.offsets(node, f"stuck-{hands.name}", "orders"), [14], "the offsets")

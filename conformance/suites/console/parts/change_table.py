@@ -120,7 +120,7 @@ def of_groups(cluster: Cluster, group: str) -> Sequence[Change]:
     page = with_query("/group", name=group)
     offsets = lambda: (witness.offsets(cluster, group, "hours"), witness.offsets(cluster, group, "odd"))
     new = {"Group": group, "Topics": "hours\nodd:0", "Start at": "the end"}
-    back = {"Topics": "hours", "Move to": "a number of records from now", "Offset, or number of records": "-4"}
+    back = {"Topics": "hours", "Move to": "a number of records from the committed offset", "Offset, or number of records": "-4"}
     each = {"Offsets": "hours-0=11\nodd-0=3"}
     return [
         Change("create-group", ("/groups", "", "Create a group"), new, offsets, ([], []), ([24], [7])),

@@ -22,7 +22,7 @@ FORBIDDEN = {
     "add-partitions": {"topic": "public", "partitions": "2"},
     "change-replicas": {"topic": "secret-topic", "replicas": "1"},
     "send": {"topic": "public", "value": "mine"},
-    "set": {"resource": "topic", "name": "public", "key": "retention.ms", "value": "1"},
+    "set": {"resource": "topic", "name": "public", "key": "retention.ms", "value": "1 hour"},
     "unset": {"resource": "topic", "name": "public", "key": "retention.ms"},
     "create-group": {"group": "new", "topics": "public", "to": "earliest"},
     "reset-offsets": {"group": "guests", "topics": "public", "to": "latest"},

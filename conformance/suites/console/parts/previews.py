@@ -19,6 +19,22 @@ def play(tab: Tab, node: stock.Brokers) -> None:
             expect(tab.main.get_by_role("alert")).to_contain_text(f"{label}: 7 needs a unit, such as {units}")
         tab.fill({"Keep records for": "7 days", "Keep at most": "-1"})
         equal(tab.press("Preview"), 200, "the status with a unit")
+    stock.topic(node, "original", [], 1, "--config=retention.ms=5d", "--config=cleanup.policy=compact,delete")
+    with tab.case("a changed retention needs its unit, too"):
+        tab.open(with_query("/change/set", resource="topic", name="original", key="retention.ms", value="7"))
+        equal(tab.press("Preview"), 400, "the status")
+        expect(tab.main.get_by_role("alert")).to_contain_text("7 needs a unit")
+    with tab.case("a copy of a topic has the retention and the cleanup policy of its form"):
+        tab.open("/change/create-topic?like=original")
+        equal(tab.field("Keep records for").input_value(), "5d", "the suggested retention")
+        tab.fill({"Name": "copy", "Keep records for": "no limit", "Settings": "retention.ms=1000"})
+        tab.field("Old records are").select_option("delete")
+        equal(tab.press("Preview"), 400, "the status with two retentions")
+        tab.fill({"Settings": ""})
+        tab.press("Preview")
+        tab.press("Create a topic")
+        expected = {"cleanup.policy": "delete", "retention.ms": "-1"}
+        witness.becomes(lambda: witness.settings(node, "topics", "copy"), expected, "the settings")
 
 
 def groups(tab: Tab, node: stock.Brokers) -> None:
@@ -41,6 +57,11 @@ def groups(tab: Tab, node: stock.Brokers) -> None:
         tab.press("Preview")
         tab.press("Reset offsets")
         true("has no members." in tab.text() and "catches up" not in tab.text(), "the page has no forecast")
+    with tab.case("a reset ignores a space after the name of a group"):
+        tab.open(with_query("/change/reset-offsets", group="partial ", topics="thirds", to="offset", number="7"))
+        tab.press("Preview")
+        tab.press("Reset offsets")
+        equal(witness.offsets(node, "partial", "thirds"), [7] * 3, "the offsets")
     with tab.case("Create a group rejects an existing name"):
         tab.open("/groups")
         tab.follow("Create a group")

@@ -97,6 +97,7 @@ def withdrawn(cluster: Cluster) -> None:
     with case("records of an open or aborted transaction are not sent back as committed ones"):
         cluster.create_topic("drafts", [[1]], min_insync_replicas=1)
         start = hanging.hang(cluster.broker(1), "drafts", 0, 990_000)
+        stock.milena(cluster, "config set", "group", "drafters", "share.isolation.level=read_uncommitted")
         create(cluster, "drafters", "drafts")
         reject(cluster, "drafters", "drafts", 2)
         equal(send_back(cluster, "drafters", "open transaction"), ["0:0-1"], "while it is open")

@@ -18,6 +18,10 @@ def play(shell: Shell) -> None:
 
 
 def publishing(shell: Shell) -> None:
+    with case("a retention needs its unit, and a dry run knows that an existing topic keeps its own"):
+        shell.run("bus create weekly --retention 7", 2, "7 needs a unit")
+        shell.run("topic create weekly -c retention.ms=1d")
+        shell.both("bus create weekly --retention 7d", 4, "keeps its partitions and its retention")
     with case("publish takes lines, arrays and bare data, and adds only what is missing"):
         shell.run("bus create inbox -p 1 --retention 30d --description letters")
         equal(shell.json("bus describe inbox")["description"], "letters", "the description")

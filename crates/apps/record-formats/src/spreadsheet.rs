@@ -22,10 +22,13 @@ pub fn inert(cell: &str) -> String {
 }
 
 /// Whether the cell has digits that a spreadsheet would change by reading them as a number: a postal code loses its leading zero, a phone
-/// number its plus sign, and a long id its last digits.
+/// number its plus sign, a long id its last digits, and a code such as `0E8` becomes a power of ten.
 fn is_identifier(cell: &[u8]) -> bool {
     let is_digits = |digits: &[u8]| digits.iter().all(u8::is_ascii_digit);
     match cell.trim_ascii() {
+        code @ [b'0'..=b'9', .., b'0'..=b'9'] if code.contains(&b'E') => {
+            code.splitn(2, |byte| *byte == b'E').all(is_digits)
+        }
         [b'0' | b'+', rest @ ..] => !rest.is_empty() && is_digits(rest),
         [b'-', digits @ ..] | digits => digits.len() > EXACT_DIGITS && is_digits(digits),
     }
@@ -47,10 +50,12 @@ mod tests {
 
     #[test]
     fn postal_codes_phone_numbers_and_long_ids_stay_text() {
-        for cell in ["06007", "+4915100006007", "4111111111111111", "-1234567890123456789"] {
+        for cell in
+            ["06007", "+4915100006007", "4111111111111111", "-1234567890123456789", "0E8", "2310009E13"]
+        {
             assert_eq!(inert(cell), format!("'{cell}"));
         }
-        for cell in ["0", "0.5", "6007", "1700000000000", "0x7"] {
+        for cell in ["0", "0.5", "6007", "1700000000000", "0x7", "1.0E10", "1e21"] {
             assert_eq!(inert(cell), cell);
         }
     }

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use clap::Args;
-use client::admin::acls::{Acl, AclFilter, AclOperation, PatternType, ResourceType};
+use client::admin::acls::{Acl, AclFilter, AclOperation, CLUSTER_NAME, PatternType, ResourceType};
 use operations::acls::{principal, text};
 use operations::arguments::AskArguments;
 use operations::caller::Caller;
@@ -49,9 +49,13 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
         arguments.principal.parse().map_err(|error| Failure::usage("usage", format!("{error}")))?;
     let resources = arguments.resources.trimmed();
     let resources = resources.named();
+    let is_create = arguments.operation == AclOperation::Create;
     let (acls, settings) = caller.ask(&arguments.ask, async |admin| {
         let mut acls = Vec::new();
-        for (resource_type, name) in &resources {
+        let cluster = (ResourceType::Cluster, CLUSTER_NAME);
+        for (resource_type, name) in
+            resources.iter().chain((is_create && !resources.contains(&cluster)).then_some(&cluster))
+        {
             let filter = AclFilter {
                 resource_type: *resource_type,
                 resource_name: Some((*name).to_owned()),
@@ -71,14 +75,20 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
     unasked.dedup();
     let authorizer = authorizer(acls, &settings);
     let items = resources.iter().map(|(resource_type, name)| {
-        let as_member = |groups: &[Principal]| {
-            let client = Client::new(&user, arguments.host).with_groups(groups);
-            authorizer.authorize(client, arguments.operation, *resource_type, name)
+        let decide = |client| {
+            // CREATE on the cluster allows every topic, whatever the topic's own ACLs say.
+            let on_cluster = (is_create && *resource_type == ResourceType::Topic).then(|| {
+                authorizer.authorize(client, AclOperation::Create, ResourceType::Cluster, CLUSTER_NAME)
+            });
+            on_cluster
+                .filter(|it| it.is_allowed())
+                .unwrap_or_else(|| authorizer.authorize(client, arguments.operation, *resource_type, name))
         };
+        let as_member = |groups| decide(Client::new(&user, arguments.host).with_groups(groups));
         // Without known groups, the denials of all groups apply.
         let unknown = Client::new(&user, arguments.host).with_unknown_groups();
         let decision = match own.is_empty() {
-            true => authorizer.authorize(unknown, arguments.operation, *resource_type, name),
+            true => decide(unknown),
             false => as_member(&own),
         };
         let (answer, mut reason) = explained(decision);

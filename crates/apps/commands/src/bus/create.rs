@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
+use client::admin::{Admin, ConfigResource, ResourceType};
 use operations::workers::json::{member, milliseconds};
 use operations::workers::{MEDIA_TYPE, object};
 use record_formats::duration;
@@ -25,7 +26,7 @@ pub struct CreateArguments {
     partitions: Option<i64>,
 
     /// How long a new topic keeps events for replays, such as 30d [default: that of the brokers].
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     retention: Option<Duration>,
 
     /// A text for people.
@@ -56,7 +57,9 @@ pub(super) async fn create(arguments: &CreateArguments, session: Session<'_>) ->
         return Err(Failure::usage("connect", "several workers serve buses: choose one with --connect"));
     };
     let mut done = change.done("created");
-    if !change.dry_run {
+    if change.dry_run {
+        check_existing_topic(arguments, &session.admin).await?;
+    } else {
         let body = object(&[
             ("name", name.as_str().into()),
             ("description", arguments.description.as_deref().unwrap_or_default().into()),
@@ -72,4 +75,25 @@ pub(super) async fn create(arguments: &CreateArguments, session: Session<'_>) ->
         }
     }
     session.show(Bus { worker, name: name.clone() }.outcome(["bus", name, &done], &Json::Null, ""))
+}
+
+/// The worker rejects a bus whose topic exists with other partitions or another retention.
+async fn check_existing_topic(arguments: &CreateArguments, admin: &Admin) -> Result<(), Failure> {
+    let name = &arguments.bus;
+    if arguments.partitions.is_none() && arguments.retention.is_none() {
+        return Ok(());
+    }
+    let Some(Ok(topic)) = admin.describe_topics(std::slice::from_ref(name)).await?.into_values().next()
+    else {
+        return Ok(());
+    };
+    let configs = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, name)]).await?;
+    let retention = configs.into_values().flatten().flatten().find(|it| it.name == "retention.ms");
+    let retentions = arguments.retention.zip(retention.and_then(|it| it.value));
+    if arguments.partitions.is_some_and(|count| count != -1 && count != topic.partitions.len() as i64)
+        || retentions.is_some_and(|(wanted, present)| wanted.as_millis().to_string() != present)
+    {
+        return Err(refused(format!("the topic {name} exists, and keeps its partitions and its retention")));
+    }
+    Ok(())
 }

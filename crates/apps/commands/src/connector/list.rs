@@ -66,10 +66,16 @@ pub(super) fn item(connector: &Connector, lag: Option<i64>, more: &[(&str, Value
     let (Connector { name, status, .. }, class) = (connector, class_of(&connector.config));
     let running = status.tasks.iter().filter(|task| task.state == RUNNING).count();
     let notices = status.notices();
+    let state = match Value::from(status.state()) {
+        state if status.state() != RUNNING => state,
+        state if status.stalled().next().is_some() => state.in_words(format!("{RUNNING} (waiting)")),
+        state if !notices.is_empty() => state.in_words(format!("{RUNNING} (notices)")),
+        state => state,
+    };
     let fields = [
         ("name", Value::from(name.as_str()).in_words(shortened(name))),
         ("type", connector.bus().map_or(connector.kind.as_str(), |_| "router").into()),
-        ("state", status.state().into()),
+        ("state", state),
         ("connector_state", status.connector.state.as_str().into()),
         ("running_tasks", Value::from(running).in_words(format!("{running}/{}", status.tasks.len()))),
         ("task_count", status.tasks.len().into()),

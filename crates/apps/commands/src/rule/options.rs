@@ -62,7 +62,7 @@ pub(super) struct DefinitionArguments {
     key: Option<String>,
 
     /// For topics: a result that waits so long for an unavailable topic becomes a dead letter [default: 7d].
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     max_wait: Option<Duration>,
 
     /// A topic that gets a copy of each dead letter.

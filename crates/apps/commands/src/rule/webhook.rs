@@ -43,11 +43,11 @@ pub(super) struct WebhookArguments {
     concurrency: Option<i64>,
 
     /// The time for an answer [default: 15s].
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     answer_timeout: Option<Duration>,
 
     /// An event that fails for so long becomes a dead letter [default: 1d].
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     max_age: Option<Duration>,
 
     /// An event that fails so often becomes a dead letter.

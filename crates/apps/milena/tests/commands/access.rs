@@ -104,6 +104,10 @@ fn an_administrator_gives_users_their_rights() {
     assert!(why("read").starts_with("User:ann may not READ topic orders: there are ACLs"), "{}", why("read"));
     let listed = done(&["acl", "list", "--topic", "orders", "-o", "template={principal} {operation} {name}"]);
     assert_eq!(listed, "User:ann WRITE ord\n");
+    done(&["acl", "allow", "cay", "create", "--cluster"]);
+    let on_cluster = done(&["acl", "why", "cay", "create", "--topic", "bills"]);
+    assert!(on_cluster.starts_with("User:cay may CREATE topic bills: ALLOW CREATE on"), "{on_cluster}");
+    done(&["acl", "delete", "cay", "create", "--cluster"]);
 
     let bob = node.directory().join("bob.properties");
     let bob = bob.to_str().expect("text");

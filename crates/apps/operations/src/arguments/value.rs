@@ -102,6 +102,14 @@ pub fn for_people(key: &str, value: &str) -> String {
     }
 }
 
+/// The exact value of `key` as someone would type it, with a unit if it has one.
+pub fn with_unit(key: &str, value: &str) -> String {
+    let bytes = in_words(key, value).map(|_| format!("{value} B"));
+    let mut spellings = in_words(key, value).into_iter().chain(bytes).chain([format!("{value}ms")]);
+    let is_exact = |typed: &String| plain(key, typed.clone()).is_ok_and(|number| number == value);
+    spellings.find(is_exact).unwrap_or_else(|| value.to_owned())
+}
+
 /// `1GB` is 10⁹ bytes, `1GiB` is 2³⁰.
 pub fn bytes(typed: &str) -> Option<u64> {
     const UNITS: [(&str, u64); 11] = [

@@ -269,6 +269,10 @@ fn a_title_above_a_header_is_told_before_anything_is_sent() {
     let dates =
         read(&[b"at,n\n20261121,1\n"], 7, &csv(RowFormat { columns: dated.clone(), ..RowFormat::default() }));
     assert_eq!(dates, ["2 NULL={\"at\":\"20261121\",\"n\":\"1\"} at 1795219200000"]);
+    for json in ["[\n  {\"a\": 1}\n]\n", "{\"a\":1}\n{\"a\":2}\n"] {
+        let expected = "row 1: looks like JSON, not like a CSV header: --json sends each object as a record";
+        check(json, &csv(RowFormat::default()), &[expected]);
+    }
     // The index of a data frame has no name, and lists may have any text.
     check(",n\n0,x\n", &csv(RowFormat::default()), &["2 NULL={\"column 1\":\"0\",\"n\":\"x\"}"]);
     check("name\na\nb", &csv(RowFormat::default()), &["2 NULL={\"name\":\"a\"}", "3 NULL={\"name\":\"b\"}"]);

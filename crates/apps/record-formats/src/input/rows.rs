@@ -57,6 +57,12 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
         header = next_filled(rows)?;
     }
     let Some((number, names)) = header else { return Ok(()) };
+    if matches!(names[0].trim_ascii(), [b'[' | b'{'] | [b'[', b'{', ..] | [b'{', b'"', ..]) {
+        return Err((
+            number,
+            "looks like JSON, not like a CSV header: --json sends each object as a record".into(),
+        ));
+    }
     rows.is_spaced = rows.separator != b' ' && names.iter().skip(1).all(|name| name.starts_with(b" "));
     let mut ahead = read_ahead(rows, &names)?;
     let header = Header::new(&names, format).map_err(|reason| (number, reason))?;

@@ -56,7 +56,7 @@ const TARGET: Field = Field::new(
         ("earliest", "the first record"),
         ("latest", "the end"),
         ("offset", "an offset"),
-        ("shift", "a number of records from now"),
+        ("shift", "a number of records from the committed offset"),
         ("group", "the offsets of another group"),
     ]),
 )
@@ -646,7 +646,9 @@ fn to_acls(_: &Query) -> String {
 }
 
 fn to_group(values: &Query) -> String {
-    group_path(values.text("group"))
+    let group = values.text("group");
+    // The command decides whether whitespace belongs to the name.
+    if group == group.trim() { group_path(group) } else { "/groups".to_owned() }
 }
 
 fn to_settings(values: &Query) -> String {

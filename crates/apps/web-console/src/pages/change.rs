@@ -14,7 +14,7 @@ pub(crate) use self::steps::answer;
 use super::{connector_form, list, record, rule_form, schema, settings, subjects, text, topic};
 use crate::changes::schemas::REGISTER;
 use crate::changes::send::{self, Draft};
-use crate::changes::{Change, Kind, Work, encoding, wording};
+use crate::changes::{Change, Field, Kind, Work, encoding, wording};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
@@ -44,19 +44,33 @@ fn check(frame: &Frame<'_>, change: &Change, values: &Query) -> Result<(), Failu
         // A caller of the JSON API knows a field by its name, and does not see its label.
         let name = if frame.is_json { field.name } else { field.label };
         let is_blank = matches!(field.kind, Kind::Lines) && values.text(field.name).trim().is_empty();
+        let key = setting_key(change, field, values);
+        let sets_key = |line: &str| line.split_once('=').is_some_and(|(it, _)| it.trim() == key);
         match values.get(field.name).filter(|_| !is_blank) {
             None if field.is_required => return Err(Failure::unparsed(format!("{name} is missing"))),
             Some(value) if !field.allows(value) => {
                 return Err(Failure::unparsed(format!("{name} cannot be {value:?}")));
             }
+            Some(_) if values.text("settings").lines().any(sets_key) && key.contains('.') => {
+                return Err(Failure::unparsed(format!(
+                    "{name}: the settings also contain {key}; remove one of the two"
+                )));
+            }
             // A program knows the unit from the field's name.
             Some(typed) if !frame.is_json => {
-                value::expect_unit(field.name, typed).map_err(|it| Failure::unparsed(it).about(name))?;
+                value::expect_unit(key, typed).map_err(|it| Failure::unparsed(it).about(name))?;
             }
             _ => {}
         }
     }
     Ok(())
+}
+
+/// The setting whose unit a field needs. The generic form for settings asks for a unit only where a mistake deletes records.
+fn setting_key<'a>(change: &Change, field: &Field, values: &'a Query) -> &'a str {
+    let key = values.text("key");
+    let is_retention = key.contains("retention.") && !key.contains("interval");
+    if (change.name, field.name) == ("set", "value") && is_retention { key } else { field.name }
 }
 
 /// The initial values of a form: the parameters of the form's URL. Three URL parameters fill in further values. `like=TOPIC` copies that
@@ -83,11 +97,17 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
         described.failure.clone().map_or(Ok(()), Err)?;
         let [topic] = described.items() else { return Ok(values) };
         let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };
-        let settings: Vec<_> =
-            settings.iter().map(|(key, value)| format!("{key}={}", value.plain())).collect();
+        let mut lines = Vec::new();
+        for (key, setting) in settings {
+            let typed = value::with_unit(key, &setting.plain());
+            match change.fields.iter().any(|field| field.name == key && field.allows(&typed)) {
+                true => values = values.with(key, typed),
+                false => lines.push(format!("{key}={}", setting.plain())),
+            }
+        }
         values = (values.with("partitions", list(topic, "partitions").len()))
             .with("replicas", text(topic, "replication_factor"))
-            .with("settings", settings.join("\n"));
+            .with("settings", lines.join("\n"));
     }
     if let Some(group) =
         visit.query.get("group").filter(|_| change.fields.iter().any(|it| it.name == "offsets"))

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::admin::Admin;
+use operations::any_group::Group;
 use operations::{by_broker, holders, missing};
 use terminal::failure::Failure;
 use types::{ErrorCode, TopicPartition};
@@ -17,9 +18,14 @@ pub(super) async fn groups(
     admin: &Admin,
 ) -> Result<BTreeSet<String>, Failure> {
     if !arguments.all_groups {
-        // An existing group is named exactly.
-        let named = arguments.groups.iter().map(|name| if arguments.new { name.trim() } else { name });
-        return Ok(named.map(str::to_owned).collect());
+        let mut groups = BTreeSet::new();
+        for name in &arguments.groups {
+            // Only an existing group can have whitespace around its name.
+            let is_exact = name == name.trim()
+                || !arguments.new && Group::find(admin, name).await?.description.is_some();
+            groups.insert(if is_exact { name } else { name.trim() }.to_owned());
+        }
+        return Ok(groups);
     }
     if let Target::Listed(plan) = target {
         return Ok(plan.keys().cloned().collect());
