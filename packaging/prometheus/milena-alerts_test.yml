@@ -86,7 +86,7 @@ tests:
           - exp_labels: {severity: critical, instance: "kafka-1:9404", job: "milena"}
             exp_annotations:
               summary: "3 partitions on kafka-1:9404 refuse records"
-              description: "Fewer replicas are in sync than min.insync.replicas, so producers with acks=all are refused."
+              description: "Fewer replicas are in sync than min.insync.replicas, so producers with acks=all are rejected."
               action: milena explain UnderMinIsrPartitionCount
   - interval: 1m
     input_series:
@@ -268,7 +268,7 @@ tests:
           - exp_labels: {severity: warning, job: "milena", bus: "shop", rule: "orders", target: "crm"}
             exp_annotations:
               summary: "Events do not pass the rule orders of the bus shop"
-              description: "A webhook is down or paused, or the author of the rule has lost a right."
+              description: "A webhook is down or paused, or the author of the rule has lost a permission."
               action: milena explain BusTargetStopped
       - {alertname: BusDeadLetters, eval_time: 0m}
       - alertname: BusDeadLetters

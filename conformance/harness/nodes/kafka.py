@@ -218,7 +218,7 @@ class Tools:
             if answer is None or answer["leftovers"] > LEFTOVERS:
                 self.close()
         if answer is None:
-            raise processes.Overdue(f"{name} {' '.join(map(str, arguments))[:300]}: no answer within {seconds} s")
+            raise processes.Overdue(f"{name} {' '.join(map(str, arguments))[:300]}: no response within {seconds} s")
         return answer
 
     def close(self):

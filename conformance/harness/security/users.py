@@ -50,7 +50,7 @@ class User(NamedTuple):
             overdue.cancel()
         if not line:
             driver.cache_clear()
-            raise processes.Overdue(f"{verb}: no answer within {SECONDS} s")
+            raise processes.Overdue(f"{verb}: no response within {SECONDS} s")
         return json.loads(line)
 
     def call(self, verb: str, **arguments: object) -> Any:

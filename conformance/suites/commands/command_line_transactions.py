@@ -88,7 +88,7 @@ def hangs(node):
         equal(find(TOPIC), [found], "those of the topic")
     with case(f"{node.name}: milena txn abort aborts what begins there, and nothing else"):
         abort = ("txn", "abort", f"{TOPIC}-1", "--start-offset")
-        refused(node, 3, "begins at", *abort, begins + 1)
+        refused(node, 3, "starts at", *abort, begins + 1)
         true("would be aborted" in told(node, *abort, begins, "--dry-run")[0], "a dry run says so")
         equal(len(find()), 1, "transactions that hang after a dry run")
         true("aborted" in told(node, *abort, begins)[0], "it says so")

@@ -94,7 +94,7 @@ def rules(tab: Tab, bus: Bus, hook: Listener) -> None:
         change(tab, "Edit", {"Condition": ""})
         change(tab, "Change")
         equal(bus.rule("large")["rule"], saved, "the rule")
-        change(tab, "Change", {"Requests in a second": "", "Order at a webhook": "any", re.compile("^No transform"): True})
+        change(tab, "Change", {"Requests per second": "", "Order at a webhook": "any", re.compile("^No transform"): True})
         saved["targets"][0]["webhook"] |= {"rate": None, "order": "none"}
         saved["targets"][0]["template"] = None
         equal(bus.rule("large")["rule"], saved, "the rule")
@@ -110,7 +110,7 @@ def failures(tab: Tab, bus: Bus, hook: Listener, console: consoles.Console) -> N
         bus.await_target("large", state="paused")
         tab.open("/connector?name=bus-shop")
         tab.follow("Its bus")
-        expect(tab.main).to_contain_text("has answered that it is gone")
+        expect(tab.main).to_contain_text("has responded that it is gone")
         tab.follow("Targets")
         equal(
             [tab.column("Targets", title) for title in ("State", "Dead letters")], [["paused", "ok"], ["1", "0"]], "the targets"
@@ -132,7 +132,7 @@ def failures(tab: Tab, bus: Bus, hook: Listener, console: consoles.Console) -> N
         expect(tab.main).to_contain_text("100 of 103 dead letters")
         tab.follow("Next")
         expect(tab.main.locator("pre")).to_contain_text([MARKUP] * 3)
-        change(tab, "Discard all", warns="this gives up 103 dead letters")
+        change(tab, "Discard all", warns="this discards 103 dead letters")
         bus.await_report(dead_letters=0)
 
 
@@ -140,7 +140,7 @@ def the_rest(tab: Tab, bus: Bus, hook: Listener) -> None:
     with tab.case("a replay is started and cancelled"):
         hook.answer = lambda _: 200
         tab.open(RULE)
-        change(tab, "Replay events", {re.compile("^From"): "2020-01-01T00:00", "Events in a second": "0.001"}, "targets of large")
+        change(tab, "Replay events", {re.compile("^From"): "2020-01-01T00:00", "Events per second": "0.001"}, "targets of large")
         change(tab, "Cancel")
         equal([each["state"] for each in bus.call("GET", "/replays") if each["from_ms"]], ["cancelled"], "the states")
     with tab.case("a source is created and deleted"):

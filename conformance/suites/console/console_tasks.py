@@ -68,7 +68,7 @@ def find_record(hands: Mouse, _: Node) -> None:
 def explain_lag(hands: Mouse, _: Node) -> None:
     """why does this group lag?"""
     hands.follow("billing")
-    expect(hands.tab.main).to_contain_text("Nobody reads: the group has no members.")
+    expect(hands.tab.main).to_contain_text("Nothing is consuming: the group has no members.")
     equal(hands.tab.cells("Offsets")[0][:5], ["orders", "0", "150", "200", "50"], "its offsets")
 
 

@@ -58,7 +58,7 @@ def moved(jvm):
         until(lambda: {*producer.lines()} <= {*relayed()}, "all messages arrive")
         processes.kill(relay.process)
         guaranteed(relayed()[: len(producer.lines())], producer.lines(), "the relayed messages")
-        true(not server.said("is refused"), "no client has had an error")
+        true(not server.said("is rejected"), "no client has had an error")
 
 
 def keep_state_on_first(cluster: Cluster) -> None:
@@ -238,7 +238,7 @@ def descriptors(jvm):
         with contextlib.ExitStack() as others:
             for _ in range(200):
                 others.enter_context(socket.create_connection(("127.0.0.1", server.port)))
-            until(lambda: server.said("further clients are refused"), "the log says so")
+            until(lambda: server.said("additional clients are rejected"), "the log says so")
             queue = session.createQueue("crowded")
             send(session, queue, "one"), session.commit()
             equal(session.createConsumer(queue).receive(WAIT_MS).getText(), "one", "the message")

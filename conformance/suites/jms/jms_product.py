@@ -116,17 +116,17 @@ def secured(world, jvm):
         with jvm.session(url, login=("ann", password)) as session:
             queue = session.createQueue("shop.orders")
             for lacking, grant in (
-                ("lacks the right Write", ("ann", "write")),
+                ("lacks the Write permission", ("ann", "write")),
                 ("the server's own user", ("amqp", "all")),
-                ("lacks the right Create", ("ann", "create")),
+                ("lacks the Create permission", ("ann", "create")),
             ):
                 refusal = thrown(session.createProducer, queue)
                 true(refusal.startswith("JMSSecurityException") and lacking in refusal, refusal)
                 allow(*grant)
             send(session, queue, "one")
             anonymous = session.createProducer(None)
-            true("right Write" in thrown(anonymous.send, session.createQueue("payroll"), session.createMessage()), "no detour")
-            true("right Read" in thrown(session.createBrowser(queue).getEnumeration), "browsing is reading")
+            true("the Write" in thrown(anonymous.send, session.createQueue("payroll"), session.createMessage()), "no detour")
+            true("Read permission" in thrown(session.createBrowser(queue).getEnumeration), "browsing is reading")
             allow("ann", "read")
             consumer = session.createConsumer(queue)
             equal(consumer.receive(WAIT_MS).getText(), "one", "the message")
@@ -170,7 +170,7 @@ def blind(world, jvm):
             send(session, session.createQueue("shop.theirs"), "one")
             send(session, queue := session.createQueue("shop.own"), "one")
             rest(session.createConsumer(queue))
-        until(lambda: "needs the right Describe on the cluster" in node.said(), "the log says why nothing is deleted")
+        until(lambda: "needs the Describe permission on the cluster" in node.said(), "the log says why nothing is deleted")
         guaranteed(node.milena("consume", "shop.own", "--from-beginning", "--exit-at-end", *ADMIN), "one\n", "the topic")
         login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="ann" password="{password}";'
         shutil.copy(node.scratch / ADMIN[1], node.scratch / "security/ann.properties")

@@ -152,7 +152,7 @@ def dead_machine(plane):
         plane.run(f"kubectl annotate pod {pod} {DEAD}=true")
         # All that Kubernetes does in the first five minutes.
         call_unready(plane, pod)
-        release.refused("its machine does not answer", image={"tag": "next"})
+        release.refused("its machine does not respond", image={"tag": "next"})
         guaranteed(release.uids("pods"), before, "the pods")
         plane.run(f"kubectl delete pod {pod} --force")
         release.upgrade(image={"tag": "next"}, upgrade={"patience": "5m"})

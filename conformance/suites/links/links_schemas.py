@@ -30,13 +30,13 @@ def run(world: Any) -> None:
             link = Link(target)
             check = ("link", "check", "--from", source.bootstrap, "--from-registry")
             with case("without a registry in this cluster, no link is created, and none is promoted"):
-                link.refuses("no registry of this cluster answers", "create", *check[2:], old.url, "--registry", new.url)
+                link.refuses("no registry of this cluster responds", "create", *check[2:], old.url, "--registry", new.url)
                 link.create(source, "-c", "schema.registry.url=").do("alter", "--from-registry", old.url)
                 link.refuses("no registry of this cluster copies the schemas", "promote")
             with new.alone({}, "-b", target.bootstrap):
                 with case("a check names a registry that does not answer, or is this cluster's"):
                     refused(target, "the schemas cannot be read", *check, Registry().url)
-                    refused(target, "is that of this cluster", *check, new.url)
+                    refused(target, "is this cluster's own registry", *check, new.url)
                     refused(target, "never shown", *check, f"http://ann:secret@{old.listener}")
                 copying(link, old, new)
             collision(source, old)

@@ -67,7 +67,7 @@ def play(world: Any, image: dist.Contained) -> None:
             with contextlib.closing(pod):
                 pod.prepare()
                 ended = processes.finish(pod.command())
-            search(b"needs logins", ended.stderr)
+            search(b"needs authentication", ended.stderr)
             equal(ended.returncode, 2, "the exit code")
 
         with case("with mounted secrets, Strimzi's command starts a worker that needs logins, and copies a file"):

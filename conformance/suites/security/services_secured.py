@@ -108,7 +108,7 @@ def teams(node: Secured) -> None:
         create = ("connector", "create", "shop-out", *SINK, "topics=shop-lines", f"file={own}/out.txt")
         node.is_refused("directories", *create, f"file={node.scratch}/security/services.conf", *ANN)
         node.is_refused("variables of the worker", *create, f"file={own}/${{env:HOME}}", *ANN)
-        node.is_refused("login of the team", *create, "consumer.override.sasl.mechanism=PLAIN", *ANN)
+        node.is_refused("credentials of the team", *create, "consumer.override.sasl.mechanism=PLAIN", *ANN)
         node.is_refused("may use only", "connector", "create", "shop-out", "connector.class=HttpSink", "topics=a", *HTTP, *ANN)
         node.attempt(*create, "topics=salaries", *ANN)
         node.until("TOPIC_AUTHORIZATION_FAILED", "connector", "describe", "shop-out", *ANN)

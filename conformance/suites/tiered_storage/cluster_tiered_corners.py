@@ -125,7 +125,7 @@ def balances_around(cluster: TieredCluster) -> None:
         cluster.broker(2).stop()
         cluster.broker(2).settings[HAS_STORE] = "false"
         cluster.broker(2).start()
-    is_refused(cluster, "balance --undo", "give that broker the settings of the store")
+    is_refused(cluster, "balance --undo", "give that broker the object storage settings")
 
 
 class SecuredTieredCluster(SecuredCluster, TieredCluster):

@@ -83,7 +83,7 @@ pub(crate) fn topic(name: &str) -> Result<String, Error> {
         "" | "." | ".." => Err(Condition::InvalidField.because("a destination needs a name")),
         _ if name.starts_with('_') => {
             Err(Condition::NotAllowed
-                .because(format!("names that begin with _ belong to the cluster: {name}")))
+                .because(format!("names that start with _ belong to the cluster: {name}")))
         }
         _ if length > TOPIC_BYTES_MAX => Err(Condition::InvalidField.because(format!(
             "the name needs a topic with {length} characters, and 245 are possible: {name}"

@@ -94,7 +94,7 @@ impl Api {
                 audited.route(request.method.as_str(), pattern);
                 return Ok(failure(
                     StatusCode::FORBIDDEN,
-                    &format!("this request needs the right {needed:?} on the cluster"),
+                    &format!("this request needs the {needed:?} permission on the cluster"),
                 ));
             }
         }

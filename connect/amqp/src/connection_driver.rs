@@ -137,7 +137,7 @@ impl Client {
         let Some(logins) =
             settings.logins.as_ref().filter(|_| settings.http.takes_credentials_from(self.peer.ip()))
         else {
-            let text = "logins from other machines need amqps://, unless the server has milena.cleartext.logins=true";
+            let text = "authentication from other machines needs amqps://, unless the server has milena.cleartext.logins=true";
             return Err(Condition::UnauthorizedAccess.because(text));
         };
         let mut audited = Audited::new(&settings.trail, "amqp", Some(self.peer.ip()));
@@ -200,7 +200,9 @@ impl Client {
                     });
                 }
             }
-            self.refuse(Condition::ConnectionForced.because("the cluster no longer confirms the login"));
+            self.refuse(
+                Condition::ConnectionForced.because("the cluster no longer confirms the credentials"),
+            );
         }
         std::future::pending().await
     }

@@ -93,7 +93,7 @@ pub async fn run(settings: Settings, stop: BoxFuture<'static, ()>) -> Result<(),
     };
     // A server that has failed must not tell the cluster that it ends on purpose.
     while ended.is_ok() && tasks.join_next().await.is_some() {}
-    let help = "with the files of milena security create, milena security grant creates the server's user and its rights";
+    let help = "with the files of milena security create, milena security grant creates the server's user and its permissions";
     let is_secured = settings.logins.is_some();
     ended
         .map_err(|fault| Failure::runtime("amqp-failed", fault))
@@ -214,7 +214,7 @@ async fn follow(
             Role::Unknown(None) => match timeout(RETRY_TIME * 3, election.change()).await {
                 Ok(()) => continue,
                 Err(_) => Fault::temporary(format!(
-                    "the brokers at {} do not answer, or have no coordinator for its group",
+                    "the brokers at {} do not respond, or have no coordinator for its group",
                     settings.client.bootstrap_servers.join(",")
                 )),
             },

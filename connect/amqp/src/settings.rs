@@ -23,11 +23,11 @@ const API_PORT_DISTANCE: u16 = 10_000;
 /// The settings of a server, besides those of Kafka's clients and of the HTTP server.
 pub const KEYS: &[Key] = &[
     Key::list("bootstrap.servers", "Brokers of the cluster.").default("localhost:9092"),
-    Key::string("listener", "`HOST:PORT`, or `amqps://HOST:PORT` for TLS. One beyond loopback needs logins.").default("127.0.0.1:5672"),
+    Key::string("listener", "`HOST:PORT`, or `amqps://HOST:PORT` for TLS. One beyond loopback needs authentication.").default("127.0.0.1:5672"),
     Key::string("listener.ssl.", "TLS of both listeners. Without any such key, the keys `ssl.*` count."),
     Key::string("api.listener", "`HOST:PORT` for commands, probes and metrics. Without a value, 10,000 ports above `listener`, or a free port."),
-    Key::string("advertised.host.name", "The host under which commands reach this server. Without a value, that of the listener or of the machine."),
-    Key::string(LoginDemand::KEY, "When clients must authenticate. With `auto`, they must if the server has credentials of its own or listens beyond loopback. With `never`, everybody who can connect has the rights of the server.")
+    Key::string("advertised.host.name", "The host under which commands reach this server. Without a value, the host of the listener or of the machine."),
+    Key::string(LoginDemand::KEY, "When clients must authenticate. With `auto`, they must if the server has credentials of its own or listens beyond loopback. With `never`, everybody who can connect has the permissions of the server.")
         .one_of(LoginDemand::VALUES)
         .default(LoginDemand::VALUES[0]),
     Key::string("milena.audit.", "The [audit trail](audit.md) of logins and changes: `kinds`, `topic`, `file` and `interval.ms`, as in a node."),
@@ -42,9 +42,9 @@ pub const KEYS: &[Key] = &[
     Key::string("kafka.records", "What a record of a Kafka producer becomes. With `text`, one that is not UTF-8 still has bytes.")
         .one_of(&["bytes", "text"])
         .default("bytes"),
-    Key::int("deliveries.max", "After so many failed deliveries, a message moves to `dlq.NAME`.").default("10").range(1, i32::MAX as i64),
+    Key::int("deliveries.max", "After this many failed deliveries, a message moves to `dlq.NAME`.").default("10").range(1, i32::MAX as i64),
     Key::int("message.bytes.max", "The largest message.").default("16777216").range(1024, 64 << 20),
-    Key::long("queue.messages.max", "The producers of a queue with so many messages wait.").default("50000000").range(1, i64::MAX),
+    Key::long("queue.messages.max", "The producers of a queue with this many messages wait.").default("50000000").range(1, i64::MAX),
     Key::long("held.bytes.max", "The memory for open transactions and messages in parts; once more for temporary destinations.")
         .default("268435456")
         .range(1 << 20, i64::MAX),
@@ -121,7 +121,7 @@ impl Settings {
             Some(_) => {
                 return Err(Problems::of(
                     "listener",
-                    "must begin with amqp://, with amqps://, or with its host",
+                    "must start with amqp://, with amqps://, or with its host",
                 ));
             }
         };

@@ -110,7 +110,7 @@ impl Term {
                     if !is_full {
                         self.connections.spawn(connection_driver::serve(self.hub.clone(), self.topics.clone(), socket, peer));
                     } else if !was_full {
-                        tracing::warn!(connections_max, "further clients are refused: raise connections.max, and the limit on open files");
+                        tracing::warn!(connections_max, "additional clients are rejected: raise connections.max, and the limit on open files");
                     }
                 }
             }
@@ -160,7 +160,7 @@ async fn warn_of_lost_state(Topics { admin, settings, .. }: &Topics) {
         tracing::error!(
             topic = settings.state_topic(),
             group = group.group,
-            "the state is empty, but a group shows an earlier one: durable subscriptions are gone, and queues begin with their oldest record"
+            "the state is empty, but a group shows an earlier one: durable subscriptions are gone, and queues start with their oldest record"
         );
     }
 }

@@ -44,7 +44,7 @@ impl Topics {
         };
         let late = || {
             Condition::InternalError
-                .because(format!("the brokers do not answer for the topic {}", opening.topic))
+                .because(format!("the brokers do not respond for the topic {}", opening.topic))
         };
         match timeout(OPENING_TIME, opened).await.map_err(|_| late())? {
             Ok(facts) => Ok(facts),
@@ -262,7 +262,7 @@ pub(crate) fn has_right(operations: Option<&u32>, right: Right) -> bool {
 pub(crate) fn denied(operation: &str, topic: &str) -> Error {
     let command = format!("milena acl allow USER {} --topic {topic}", operation.to_lowercase());
     Condition::UnauthorizedAccess
-        .because(format!("the user lacks the right {operation} on the topic {topic}: {command}"))
+        .because(format!("the user lacks the {operation} permission on the topic {topic}: {command}"))
 }
 
 /// What a client is told about an error of the server's own request.

@@ -69,7 +69,7 @@ async fn young(admin: &Admin, floors: &Floors, age_ms: i64) -> Result<Needed, Cl
 /// Brokers leave groups out of their lists without saying so: for a user without rights, and while a coordinator is offline.
 async fn check_that_groups_are_listed(admin: &Admin) -> Result<(), Fault> {
     if !AclOperation::Describe.is_in(admin.authorized_cluster_operations().await?.unwrap_or(0)) {
-        let cause = "the server's user needs the right Describe on the cluster to see all groups";
+        let cause = "the server's user needs the Describe permission on the cluster to see all groups";
         return Err(Fault::temporary(cause));
     }
     let nodes = admin.describe_cluster(FencedBrokers::Included).await?.nodes;

@@ -36,7 +36,7 @@ pub enum Error {
     #[error("{0}")]
     Managed(String),
     /// Nothing was changed, and the request can be repeated.
-    #[error("another request has made a change at the same time: try again")]
+    #[error("another request has made a change at the same time: retry")]
     Raced,
     /// The cluster refuses the worker, or does not answer. A change may still take effect.
     #[error("{0}")]

@@ -14,7 +14,7 @@ const ROUTE: &[&str] = &["bus", "rule", "target"];
 /// The metrics of buses. An empty `target` means the rule, and an empty `rule` the bus.
 #[rustfmt::skip]
 pub static METRICS: [Metric; 5] = [
-    Metric::gauge("milena_bus_stopped", ROUTE, Flag, "whether a webhook is down or paused, or the author of a rule has lost a right"),
+    Metric::gauge("milena_bus_stopped", ROUTE, Flag, "whether a webhook is down or paused, or the author of a rule has lost a permission"),
     Metric::gauge("milena_bus_retrying_events", ROUTE, Count, "events that wait for their next attempt outside their queue"),
     Metric::gauge("milena_bus_dead_letters", ROUTE, Count, "dead letters that were neither sent back nor discarded"),
     Metric::counter("milena_bus_lost_events_total", ROUTE, Count, "offsets that retention has deleted before they were read"),

@@ -213,7 +213,7 @@ impl From<ClientError> for Fault {
                     | TransactionalIdAuthorizationFailed
                     | ClusterAuthorizationFailed,
                 ),
-            ) => Some("grant the right with `milena acl allow`, then restart"),
+            ) => Some("grant the permission with `milena acl allow`, then restart"),
             _ if error.is_login_refused() || error.is_tls_failure() => {
                 Some("correct the settings sasl.* and ssl.* of this client")
             }

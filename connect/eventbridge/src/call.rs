@@ -53,7 +53,7 @@ impl Call {
     pub(crate) fn page(&self, member: &str, mut items: Vec<(String, Value)>) -> Answer {
         let input = &self.input;
         let last = input.filled("NextToken").unwrap_or(AFTER).strip_prefix(AFTER);
-        let last = last.ok_or_else(|| Failure::invalid("NextToken is not from an earlier answer"))?;
+        let last = last.ok_or_else(|| Failure::invalid("NextToken is not from an earlier response"))?;
         items.retain(|(key, item)| {
             let passes = |filter: &&str| input.get(filter).is_none_or(|wanted| *wanted == item[filter]);
             &key[..] > last

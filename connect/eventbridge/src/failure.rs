@@ -60,7 +60,8 @@ impl From<Error> for Failure {
 impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
         if refusal == Refusal::LoginNeeded {
-            let advice = "log in with the user as the access key id, and the password as the session token";
+            let advice =
+                "authenticate with the user as the access key id, and the password as the session token";
             return Self::new("MissingAuthenticationTokenException", advice);
         }
         let name = match refusal.status().as_u16() {

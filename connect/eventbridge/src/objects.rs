@@ -69,8 +69,7 @@ impl<'a> Objects<'a> {
     pub async fn created(&self) -> Outcome<Value> {
         let (session, word) = (&self.call.session, self.kind.word);
         if !self.is_operator && (session.user().is_none() || session.buses().await?.is_empty()) {
-            let reason =
-                "this request needs a user's name with a right on a bus, or the right Alter on the cluster";
+            let reason = "this request needs a user's name with a permission on a bus, or the Alter permission on the cluster";
             return Err(Error::Forbidden(reason.into()));
         }
         if self.all.contains_key(self.name()) {

@@ -135,7 +135,7 @@ impl Service {
         match error {
             RequestError::Forbidden(_) => Fault::lasting(error, "name another host").about(&self.name),
             RequestError::TooLong(_) => {
-                Fault::lasting(error, "let the service send smaller answers").about(&self.name)
+                Fault::lasting(error, "let the service send smaller responses").about(&self.name)
             }
             _ => Fault::temporary(error).about(&self.name),
         }

@@ -26,7 +26,7 @@ const ICEBERG: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
 const ICEBERG_ADVICE: &str = "this worker was built without the sink for Iceberg: build it with \
     `cargo build --release --package milena-connect --features iceberg`";
 
-/// Runs a worker of Kafka Connect, without a JVM.
+/// Runs a Kafka Connect worker, without a JVM.
 #[derive(Parser)]
 #[command(version)]
 struct Arguments {

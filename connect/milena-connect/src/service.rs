@@ -18,13 +18,13 @@ pub(crate) struct ServiceArguments {
     /// Brokers of the cluster [default: bootstrap.servers of the file, else localhost:9092].
     #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',', value_parser = connection::broker_address::parse)]
     bootstrap_server: Vec<String>,
-    /// Where it listens: PORT, HOST:PORT or a URL [default: that of the file, else 127.0.0.1:8083, or 5672 for AMQP].
+    /// Where it listens: PORT, HOST:PORT or a URL [default: from the file, else 127.0.0.1:8083, or 5672 for AMQP].
     #[arg(long, value_name = "ADDRESS")]
     listener: Option<String>,
     /// The settings, such as Kafka's connect-distributed.properties for a worker.
     #[arg(long, value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
-    /// Set a key, and override the file of --config; may be repeated.
+    /// Set a property, overriding the file of --config; may be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE", value_parser = Properties::parse_assignment)]
     overrides: Vec<(String, String)>,
     /// For the child of a node: take defaults from standard input, print the URL when listening and when ready, and end with the parent.

@@ -26,7 +26,7 @@ pub struct ServerError {
 
 /// The error for an answer that cannot be read.
 pub fn malformed() -> Error {
-    Fault::lasting("the answer does not follow MySQL's protocol", "check the host and the port").into()
+    Fault::lasting("the response does not follow MySQL's protocol", "check the host and the port").into()
 }
 
 pub(crate) fn of_socket(error: std::io::Error) -> Error {

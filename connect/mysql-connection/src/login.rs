@@ -155,7 +155,7 @@ fn proof(method: &str, password: &[u8], nonce: &[u8]) -> Result<Vec<u8>, Fault> 
         NATIVE => &SHA1_FOR_LEGACY_USE_ONLY,
         CACHING => &SHA256,
         _ => {
-            let cause = format!("the method of login {method:.60} is not supported");
+            let cause = format!("the authentication method {method:.60} is not supported");
             return Err(Fault::lasting(cause, format!("correct the user, or give it {CACHING} or {NATIVE}")));
         }
     };

@@ -11,7 +11,7 @@ const TEMPORARY: [&str; 8] = ["0800", "25P03", "40", "53", "55006", "55P03", "57
 
 /// The fault for an answer that cannot be read.
 pub fn malformed() -> Fault {
-    Fault::lasting("the answer does not follow PostgreSQL's protocol", "check the host and the port")
+    Fault::lasting("the response does not follow PostgreSQL's protocol", "check the host and the port")
 }
 
 /// A number in an answer.

@@ -138,5 +138,5 @@ impl Connection {
 }
 
 async fn within<T>(limit: Duration, work: impl Future<Output = Result<T, Fault>>) -> Result<T, Fault> {
-    timeout(limit, work).await.map_err(|_| Fault::temporary(format!("no answer within {limit:?}")))?
+    timeout(limit, work).await.map_err(|_| Fault::temporary(format!("no response within {limit:?}")))?
 }

@@ -148,7 +148,10 @@ impl Server {
                 (_, Some(_)) => return Err(malformed()),
                 (_, None) => {
                     let remedy = "choose scram-sha-256, md5, password or cert in pg_hba.conf";
-                    return Err(Fault::lasting("the server's method of login is not supported", remedy));
+                    return Err(Fault::lasting(
+                        "the server's authentication method is not supported",
+                        remedy,
+                    ));
                 }
             }
         }

@@ -102,9 +102,7 @@ impl NewConnector {
         let raced = || {
             Error::Status(
                 409,
-                format!(
-                    "another request has changed {name} at the same time: check its settings, and try again"
-                ),
+                format!("another request has changed {name} at the same time: check its settings, and retry"),
             )
         };
         let (mut is_new, mut revision) = (false, 0);

@@ -204,7 +204,7 @@ fn with_registry(
     match registry {
         _ if own.contains_key(Settings::URL) => plugin.build(&own),
         _ if own.keys().any(|key| Settings::knows(key)) => {
-            missing("the converter's own login goes only to an address that it names")
+            missing("the converter's own credentials go only to an address that it names")
         }
         RegistryChoice::Missing(reason) => missing(reason),
         RegistryChoice::Later => {

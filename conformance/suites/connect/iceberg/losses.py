@@ -97,7 +97,7 @@ def commits(house: House, worker: workers.Worker) -> None:
             set_offset(house, name, 2)
             resume()
             house.has_each_once(name)
-            true(not any(name in line for line in worker.said("can lack older records")), "the log has a warning")
+            true(not any(name in line for line in worker.said("can be missing older records")), "the log has a warning")
 
         with case("a new task warns of a table that was rolled back, although another program has committed since"):
             append()
@@ -111,7 +111,7 @@ def commits(house: House, worker: workers.Worker) -> None:
         with case("a new task warns of a table that was created again"):
             stop_and_drop()
             resume()
-            await_notice(house, name, f"db.{name}: the table is new or was created again")
+            await_notice(house, name, f"db.{name}: the table is new or was recreated")
 
     with (
         case("a running task warns of that also if records name their tables"),
@@ -120,4 +120,4 @@ def commits(house: House, worker: workers.Worker) -> None:
         append()
         house.reader.drop_table(f"db.{name}")
         append()
-        await_notice(house, name, f"db.{name}: the table is new or was created again")
+        await_notice(house, name, f"db.{name}: the table is new or was recreated")

@@ -37,7 +37,7 @@ def again(adapter: Adapter) -> None:
     missing = lambda: [] if adapter.traces("FAILED") else sorted({item.id for item in new} - adapter.ids())
     eventually(missing, [], "the items that a running task has skipped")
     if trace := adapter.traces("FAILED"):
-        search("(?s)(created again|replaced|earlier topic).*\nhelp: ", trace)
+        search("(?s)(created again|recreated|replaced|earlier topic).*\nhelp: ", trace)
     guaranteed({item.id for item in old} - adapter.ids(), set(), "the older items that are gone")
 
 

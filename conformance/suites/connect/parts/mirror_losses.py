@@ -70,7 +70,7 @@ def play(own: Node, other: Node, rest: Rest) -> None:
         plain.milena(other, "topic", "delete", "shop.refunds", "--yes")
         kcat.produce(other, "shop.refunds", [b"first", b"second"])
         rest.call("PUT", path_of("shop", "resume"))
-        await_notice("shop.refunds was deleted and created again")
+        await_notice("shop.refunds was deleted and recreated")
         kcat.produce(other, "shop.carts", [b"3"])
         equal(plain.values(own, "shop.carts", 3), ["1", "2", "3"], "another topic")
         equal(plain.values(own, "shop.refunds", 1), ["1"], "the copy")

@@ -29,11 +29,11 @@ def pull(own: Node, other: Node, worker: Worker) -> None:
         with worker.paused():
             plain.milena(other, "topic", "delete", "pulled", "--yes")
             kcat.produce(other, "pulled", [b"first", b"second"])
-        search("pulled was deleted and created again", worker.rest.await_trace("pull", "FAILED"))
+        search("pulled was deleted and recreated", worker.rest.await_trace("pull", "FAILED"))
         equal(plain.values(own, "pulled", 1), ["old"], "the copy")
 
     with case("a new task notices that topic, too, and copies all of it after a reset"):
-        fails_until_reset(worker.rest, "pull", "pulled was deleted and created again")
+        fails_until_reset(worker.rest, "pull", "pulled was deleted and recreated")
         equal(plain.values(own, "pulled", 3), ["old", "first", "second"], "the copy")
 
 

@@ -176,7 +176,7 @@ def odd_answers(node: Node, rest: Rest) -> None:
     with Service() as service, case("the sink repeats nothing after a success with a cut or long body, and warns of 207"):
         service.odd = [(200, "", {"Content-Length": "9"}), (200, "x" * (2**24 + 1), {}), (207, "", {})]
         rest.create(plain.connector("terse", "HttpSink", {"http.api.url": service.url, "topics": "linked"} | operating.JSON))
-        notices = ("may have refused records (last: from offset 2 ", "as Java prints them")
+        notices = ("may have rejected records (last: from offset 2 ", "as Java prints them")
         rest.wait_until("terse", lambda: all(each in str(rest.statuses("terse")) for each in notices), "the warnings")
         equal(service.posts, 3, "the requests")
         rest.delete("terse")

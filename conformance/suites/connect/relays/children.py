@@ -20,8 +20,8 @@ RARE_COMMITS = {"transaction.boundary": "interval", "transaction.boundary.interv
 # What the log says about each order.
 RESTARTS = {
     "crashes": "the process has ended (signal: 9",
-    "hangs": "there is no answer within 4000 ms",
-    "floods its answer": "an answer has more than 8 MiB",
+    "hangs": "there is no response within 4000 ms",
+    "floods its answer": "a response has more than 8 MiB",
     "floods the log": "prints too much",
     "leaks": "MemoryError",
     "reports an outage": "no way in with [hidden]",

@@ -138,7 +138,7 @@ def sessions(bench: Bench, server: Mosquitto) -> None:
         with case("a server that hangs is noticed"):
             os.kill(server.pid, signal.SIGSTOP)
             try:
-                pipe.waits("no answer within")
+                pipe.waits("no response within")
             finally:
                 os.kill(server.pid, signal.SIGCONT)
             server.publish("second", b"awake")
@@ -178,7 +178,7 @@ def limited_server(bench: Bench) -> None:
     rules.write_text(json.dumps({"defaultACLAccess": {"subscribe": False}, "clients": [], "groups": [], "roles": []}))
     strict = {"plugin": mosquitto.libraries() / "mosquitto_dynamic_security.so", "plugin_opt_config_file": rules}
     with case("a refused subscription fails the task"), Mosquitto(strict) as server, subscribed(bench, server, "no", {}) as pipe:
-        search("refuses the subscription to no", pipe.rest.await_trace("no", "FAILED"))
+        search("rejects the subscription to no", pipe.rest.await_trace("no", "FAILED"))
 
     with Mosquitto({"max_qos": 0}) as server:
         with case("the task fails if the server lowers the QoS to 0"), subscribed(bench, server, "low", {}) as pipe:

@@ -130,7 +130,7 @@ class Pipe:
         self.waits(address)
         answer = plain.milena(self.node, "why", "connector", self.name, "--connect", self.worker.id)
         search(address, answer)
-        search("cannot go on", answer)
+        search("cannot continue", answer)
 
     def dead_keys(self) -> list[str]:
         """The keys of the dead letters, sorted."""

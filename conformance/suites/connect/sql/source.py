@@ -165,7 +165,7 @@ def replaced(site: Site, database: Database) -> None:
             with case(f"a table that was {title} fails the task, which would skip rows"):
                 database.sql(statements + "; insert into again (a) values ('new')" * rows)
                 site.rest.call("PUT", path_of(source.name, "resume"))
-                search("created again, emptied", site.rest.await_trace(source.name, "FAILED"))
+                search("recreated, emptied", site.rest.await_trace(source.name, "FAILED"))
                 site.rest.stop_failed(source.name)
 
         with case("without its offset the new table is read, and one table that cannot be read fails the task"):

@@ -50,6 +50,6 @@ def play(browser: Browser) -> None:
             true(0 == local <= tiered < diskless, f"requests cost {local}, {tiered} and {diskless}")
             for mode, total, *parts, _ in tab.cells("Bills"):
                 true(abs(float(total) - sum(map(float, parts))) < 0.03, f"{mode}: {total} is the rounded sum of {parts}")
-            expect(tab.main.get_by_role("heading", name="cost of a month, in US dollars")).to_be_visible()
+            expect(tab.main.get_by_role("heading", name="monthly cost, in US dollars")).to_be_visible()
             expect(tab.main).to_contain_text("too low for some minutes")
         looks.check(tab, [PAGE])

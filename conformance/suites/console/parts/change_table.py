@@ -91,7 +91,7 @@ def of_topics(cluster: Cluster, topic: str, odd: str) -> Sequence[Change]:
         ),
         Change(
             "recreate-topic",
-            (page, MENU, "Delete and create again"),
+            (page, MENU, "Delete and recreate"),
             {},
             emptied,
             (([2, 2], own), ["3", "4"]),
@@ -147,7 +147,7 @@ def of_access(cluster: Cluster, name: str) -> Sequence[Change]:
     removal = ("--alter", "--entity-type", "users", f"--entity-name={name}", "--delete-config", SCRAM[1])
     keep_one = lambda: witness.tool(cluster, "configs", *removal)
     acl = {"User": name, "Permission": "deny", "Operation": "describe settings", "Resource": "group", "Name": name}
-    acl |= {"Every name that begins with this one": True, "Only from this address": "127.0.0.1"}
+    acl |= {"Every name that starts with this one": True, "Only from this address": "127.0.0.1"}
     listed = [f"GROUP {name} PREFIXED 127.0.0.1 DESCRIBE_CONFIGS DENY"]
     quota, limit = {"Client id": name, "Quota": "bytes read per second", "Limit": "2MB"}, {"consumer_byte_rate": 2e6}
     reader, writer = f"{name} reads", f"{name} writes"
@@ -155,7 +155,7 @@ def of_access(cluster: Cluster, name: str) -> Sequence[Change]:
     writing = {"User": writer, "Topic": "orders", "With the transactional id": "shop"}
     to_read = ["GROUP team LITERAL * READ ALLOW", "TOPIC orders LITERAL * READ ALLOW"]
     to_write = ["TOPIC orders LITERAL * WRITE ALLOW", "TRANSACTIONAL_ID shop LITERAL * WRITE ALLOW"]
-    streamer, to_streams = f"{name} streams", ("/acls", MENU, "Allow an application of Kafka Streams")
+    streamer, to_streams = f"{name} streams", ("/acls", MENU, "Allow a Kafka Streams application")
     streams = {"User": streamer, "Application id": "app", "Topics that it reads": "in", "Topics that it writes": "out"}
     own = [f"{kind} app PREFIXED * ALL ALLOW" for kind in ("GROUP", "TOPIC", "TRANSACTIONAL_ID")]
     to_stream = sorted([*own, "TOPIC in LITERAL * READ ALLOW", "TOPIC out LITERAL * WRITE ALLOW"])

@@ -92,7 +92,7 @@ def refusals(tab: Tab, cluster: Cluster) -> None:
         for fields in ({"Settings": "no.such.setting=1"}, {"Replicas of each partition": "9"}):
             tab.open_until("/topics/kept", tab.summary("Change").count, "the menu")
             tab.summary("Change").click()
-            tab.follow("Delete and create again")
+            tab.follow("Delete and recreate")
             tab.fill(fields)
             if tab.press("Preview") == 200:
                 confirm(tab)

@@ -91,7 +91,7 @@ def sending(tab: Tab, node: stock.Brokers) -> None:
         tab.open("/topics/keyed/records/0/0")
         tab.follow("Send again")
         tab.press("Preview")
-        expect(tab.main).to_contain_text("goes to partition 0, but Java's producer sends its key to partition 1")
+        expect(tab.main).to_contain_text("goes to partition 0, but the Java producer sends its key to partition 1")
     with tab.case("a key can be deleted only in a compacted topic"):
         tab.open("/topics/keyed/records/1/0")
         equal([tab.link(name).count() for name in ("Send again", "Delete its key")], [1, 0], "the links")

@@ -62,7 +62,7 @@ def play(tab: Tab, cluster: Cluster, is_milena: bool) -> None:
             tour.visit(tab, "/groups", r"printers\s+Stable\s+share\s+1\s")
             tour.visit(tab, PATHS[0], r"Start offset.*prints\s+0\s+3\s+4\s+1\s")
             locked = r"prints\s+0\s+3\s+1\s+locked\s+2\s[^\n]*slow"
-            tour.visit(tab, PATHS[1], locked if is_milena else "Apache Kafka do not tell")
+            tour.visit(tab, PATHS[1], locked if is_milena else "Apache Kafka brokers do not report")
         with tab.case("the dead letters of a queue lead to their originals"):
             tab.follow("Dead letters", tab.navigation("Parts"))
             expected = [[f"0:{at}", "waiting", "prints", "0", str(at), "1"] for at in range(3)]

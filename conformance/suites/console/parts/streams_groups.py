@@ -21,7 +21,7 @@ def play(tab: Tab, cluster: Cluster, is_milena: bool) -> None:
         with tab.case("a streams group shows its tasks and standbys as kafka-streams-groups does"):
             tasks(tab, application)
         with tab.case("a streams group shows its topology, as far as its brokers keep it"):
-            processors = r"Processor: \S+ \(stores: \[sums\]\)" if is_milena else "need a plug-in"
+            processors = r"Processor: \S+ \(stores: \[sums\]\)" if is_milena else "need a plugin"
             tour.visit(tab, TOPOLOGY, rf"0\s+words\s.*by-word-repartition.*sums-changelog.*{processors}")
         with tab.case("a streams group shows its offsets, and who reads each partition"):
             application.counts_on()

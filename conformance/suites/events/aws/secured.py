@@ -60,7 +60,7 @@ def owners(operator: Any, ann: Any, bob: Any, bobs_bus: Bus, hook: Listener) -> 
             refused("AccessDenied", "another user", other.update_api_destination, Name=name, **connection)
             refused("AccessDenied", "another user", other.update_api_destination, Name="ann", **place)
             refused("AccessDenied", "another user", other.update_connection, Name="ann", Description="a")
-        refused("AccessDenied", "login of another user", operator.put_rule, Name="ann", EventPattern='{"source":["a"]}')
+        refused("AccessDenied", "credentials of another user", operator.put_rule, Name="ann", EventPattern='{"source":["a"]}')
     with case("only an operator sees and deletes the objects of others"):
         for operation in (
             bob.describe_connection,
@@ -101,7 +101,7 @@ def rights(ann: Any, bob: Any, stranger: Any) -> None:
     with case("buses, events and rules need the same rights as at the own routes"):
         has(stranger.list_event_buses(), EventBuses=[])
         refused("AccessDenied", "Read", stranger.list_rules)
-        refused("AccessDenied", "right on a bus", stranger.create_connection, Name="new", **api_key())
+        refused("AccessDenied", "permission on a bus", stranger.create_connection, Name="new", **api_key())
         refused("AccessDenied", "Alter", ann.create_event_bus, Name="new")
         refused("AccessDenied", "salaries", ann.put_targets, Rule="ann", Targets=[{"Id": "2", "Arn": QUEUE + "salaries"}])
         letters = ann.list_targets_by_rule(Rule="ann")["Targets"][0] | {"DeadLetterConfig": {"Arn": QUEUE + "salaries"}}

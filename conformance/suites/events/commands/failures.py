@@ -35,7 +35,7 @@ def letters(shell: Shell, bus: Bus, hook: Listener) -> None:
         shell.await_wait("bus post", "bus.dead-letters")
         shell.run("rule send-back --all --bus post", 4, "disabled or removed")
         shell.both("rule discard --bus post", 2)
-        equal(shell.both("rule discard picky --bus post", 0, "gives up 110"), "110 dead letters discarded\n", "the output")
+        equal(shell.both("rule discard picky --bus post", 0, "discards 110"), "110 dead letters discarded\n", "the output")
         search("nothing waits", shell.run("why bus post"))
     with case("letters that have expired do not count as sent back"):
         bus.put_rule("wrong", {"topic": "never"}, condition="event.none > 1")

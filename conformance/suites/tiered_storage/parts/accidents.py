@@ -62,9 +62,9 @@ def damaged(store: Bucket) -> None:
         true(old.do("backup --verify")["intact"], "the backup is intact")
         pack = next(key for key in old.keys() if "/archive/" in key)
         store.ask("PUT", pack, store.get(pack).replace(b"0" * 100, b"0" * 99 + b"1", 1))
-        search("the backup is damaged.*orders", old.refusal("backup", "--verify"))
+        search("the backup is corrupt.*orders", old.refusal("backup", "--verify"))
         store.ask("DELETE", pack)
-        search("the backup is damaged.*orders", old.refusal("backup", "--verify"))
+        search("the backup is corrupt.*orders", old.refusal("backup", "--verify"))
         old.do("backup --require-all")
         old.erase()
     with Site(1, store, old) as new:

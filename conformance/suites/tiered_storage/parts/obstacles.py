@@ -86,7 +86,7 @@ def revoked_replaced(store: Bucket) -> None:
             with proxy.failing("denied"):
                 proxy.await_looks()
                 refuses_records(old)
-                search("a fault stops the backup", old.refusal("doctor"))
+                search("a failure stops the backup", old.refusal("doctor"))
                 equal(old.read(TOPIC), new.read(TOPIC), "the records of the replaced cluster")
                 old.broker(1).kill()
                 old.start()

@@ -270,7 +270,7 @@ impl Server {
         }
         for (link, is_incomplete) in answers {
             if is_incomplete {
-                let text = "the queue cannot be read to its end: its brokers do not answer, or a transaction is open there";
+                let text = "the queue cannot be read to its end: its brokers do not respond, or a transaction is open there";
                 self.fail_link(link, &Condition::InternalError.because(text));
             } else if let Some(consumer) = self.consumers.get_mut(&link) {
                 consumer.delivery_count = consumer.delivery_count.wrapping_add(consumer.credit);

@@ -54,7 +54,7 @@ impl Server {
     ) {
         error
             .into_iter()
-            .for_each(|error| self.note(channel.connection, "a producer or consumer is refused", error));
+            .for_each(|error| self.note(channel.connection, "a producer or consumer is rejected", error));
         self.write(channel, codes::DETACH, &|it| _ = it.uint(handle).flag(is_closed).error(error));
     }
 

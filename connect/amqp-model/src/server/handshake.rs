@@ -70,7 +70,7 @@ impl Server {
             _ if self.connections.get(&id).is_none_or(|it| it.phase != Phase::Login) => {}
             Ok(user) => self.connection(id).user = Some(user),
             Err(error) => {
-                self.note(id, "login is refused", &error);
+                self.note(id, "authentication is rejected", &error);
                 self.end_login(id, if error.condition == Condition::UnauthorizedAccess { 1 } else { 4 });
             }
         }

@@ -366,13 +366,13 @@ impl Server {
         match result {
             Ok(()) => self.answer_with(ticket, 1, &accepted),
             Err(error) if !self.producers.contains_key(&ticket.link) => {
-                self.notice_once(format!("a message is refused after its producer has ended: {error}"));
+                self.notice_once(format!("a message is rejected after its producer has ended: {error}"));
             }
             // Nothing else would tell a client that waits for no answers.
             Err(error) if ticket.delivery.is_none() => self.fail_link(ticket.link, &error),
             Err(error) => {
                 let connection = self.producers.get(&ticket.link).map(|it| it.channel.connection);
-                connection.into_iter().for_each(|it| self.note(it, "a message is refused", &error));
+                connection.into_iter().for_each(|it| self.note(it, "a message is rejected", &error));
                 self.answer_with(ticket, 1, &|state| {
                     _ = state.composite(codes::REJECTED, &|it| _ = it.error(Some(&error)))
                 });

@@ -146,7 +146,7 @@ impl Server {
         let kind = if subscription.role == Role::Queue { Kind::Queue } else { Kind::Topic };
         let (why, freed_by) = match backlog {
             _ if !destination.is_known() => Some((
-                format!("its topic {} is missing, or its brokers do not answer", destination.record.topic),
+                format!("its topic {} is missing, or its brokers do not respond", destination.record.topic),
                 "the brokers, the next client, or milena jms delete",
             )),
             0 => None,
@@ -254,7 +254,7 @@ impl Server {
         let destination = &self.destinations[&self.subscriptions[&id].destination];
         if !destination.is_known() {
             let text = format!(
-                "nothing is purged: the topic {} is missing, or its brokers do not answer",
+                "nothing is purged: the topic {} is missing, or its brokers do not respond",
                 destination.record.topic
             );
             return Err(Condition::IllegalState.because(text));

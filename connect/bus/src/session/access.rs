@@ -24,7 +24,9 @@ impl Ownership<'_> {
 
     pub fn require(&self, author: &Option<String>, name: &str) -> Outcome {
         let reason = || {
-            format!("{name} belongs to another user, so this needs the right Alter on the topic of the bus")
+            format!(
+                "{name} belongs to another user, so this needs the Alter permission on the topic of the bus"
+            )
         };
         self.has(author).then_some(()).ok_or_else(|| Error::Forbidden(reason()))
     }
@@ -39,7 +41,7 @@ impl Session {
     }
 
     pub(super) async fn require_operator(&self) -> Outcome {
-        let refusal = Error::Forbidden("this request needs the right Alter on the cluster".into());
+        let refusal = Error::Forbidden("this request needs the Alter permission on the cluster".into());
         self.is_operator().await?.then_some(()).ok_or(refusal)
     }
 
@@ -53,9 +55,9 @@ impl Session {
 
     pub(super) async fn require(&self, needs: &[Need<'_>]) -> Outcome {
         match needs.iter().zip(self.allows(needs).await?).find(|(_, is_allowed)| !is_allowed) {
-            Some(((it, topic), _)) => {
-                Err(Error::Forbidden(format!("this request needs the right {it:?} on the topic {topic}")))
-            }
+            Some(((it, topic), _)) => Err(Error::Forbidden(format!(
+                "this request needs the {it:?} permission on the topic {topic}"
+            ))),
             None => Ok(()),
         }
     }

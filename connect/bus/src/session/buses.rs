@@ -153,8 +153,9 @@ impl Session {
         let NewBus { name, description, partitions, retention_ms, notes } = new.clone();
         self.create_topics(admin, &self.missing(vec![new_topics::of_bus(new)]).await?).await?;
         let extent = topics::extent(&self.buses.admin, &name).await;
-        let extent = extent
-            .map_err(|it| Error::Unavailable(format!("with the worker's own login: {}", Error::from(it))))?;
+        let extent = extent.map_err(|it| {
+            Error::Unavailable(format!("with the worker's own credentials: {}", Error::from(it)))
+        })?;
         let (since, workers) = (extent.end, self.buses.workers.clone());
         let retention =
             topics::setting(&self.buses.admin, std::slice::from_ref(&name), "retention.ms").await?;

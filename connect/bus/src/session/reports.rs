@@ -94,7 +94,7 @@ impl Session {
             }
             sleep(Duration::from_millis(200)).await;
         }
-        conflict("events that wait for deleted rules, and are not dead letters yet: try again later".into())
+        conflict("events that wait for deleted rules, and are not dead letters yet: retry later".into())
     }
 
     async fn bus_report(&self, bus: &BusState) -> Outcome<Value> {

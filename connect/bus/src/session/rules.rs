@@ -170,7 +170,7 @@ impl Session {
             Some(present) => present.author.clone(),
             None if borrows_login => {
                 return Err(Error::Forbidden(format!(
-                    "{name} has a login of another user: give its secret again"
+                    "{name} has credentials of another user: give its secret again"
                 )));
             }
             None => user,

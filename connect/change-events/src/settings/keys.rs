@@ -60,12 +60,12 @@ pub const KEYS: &[Key] = &[
     Key::long("poll.interval.ms", "The least time between batches that are not full. Without a value 1, or 20 with exactly once.")
         .range(1, DAY_MS),
     Key::int("snapshot.fetch.size", "The most rows in a batch of the snapshot; 0 is `max.batch.size`.").default("0"),
-    Key::long("retriable.restart.connector.wait.ms", "The first pause after a temporary fault.").range(1, DAY_MS),
-    Key::int("incremental.snapshot.chunk.size", "The most rows that an [incremental snapshot](connect-snapshots.md) reads at once.").default("1024").range(1, 1_000_000),
+    Key::long("retriable.restart.connector.wait.ms", "The first pause after a transient failure.").range(1, DAY_MS),
+    Key::int("incremental.snapshot.chunk.size", "The most rows that an [incremental snapshot](connect-snapshots.md) reads at a time.").default("1024").range(1, 1_000_000),
     Key::list("signal.enabled.channels", "Where signals come from: `source` is a table, and `kafka` a topic. There is no JMX.").default("source").one_of(&["source", "kafka", "jmx"]),
     Key::string("signal.data.collection", "The table whose new rows are signals. It is captured, and never written."),
     Key::string("signal.kafka.topic", "The topic with signals, whose key is `topic.prefix`."),
-    Key::string("signal.kafka.bootstrap.servers", "Its brokers. Without a value, those of the worker."),
-    Key::string("signal.consumer.", "Settings of the client for these brokers, such as a login."),
+    Key::string("signal.kafka.bootstrap.servers", "Its brokers. Without a value, the worker's brokers."),
+    Key::string("signal.consumer.", "Settings of the client for these brokers, such as credentials."),
     Key::original(include_str!("debezium.keys")),
 ];

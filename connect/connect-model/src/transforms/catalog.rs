@@ -65,6 +65,6 @@ pub static TRANSFORMS: &[Plugin<Transform>] = catalog! {
         "ExtractTopic$Value", confluent::TOPIC_KEYS, |it| confluent::extract_topic(it, Side::Value), "Takes the topic from the record.";
         "Filter$Key", confluent::FILTER_KEYS, |it| confluent::filter(it, Side::Key), "Keeps or drops records by their fields.";
         "Filter$Value", confluent::FILTER_KEYS, |it| confluent::filter(it, Side::Value), "Keeps or drops records by their fields.";
-        "TombstoneHandler", confluent::TOMBSTONE_KEYS, confluent::handle_tombstones, "Drops or refuses tombstones.";
+        "TombstoneHandler", confluent::TOMBSTONE_KEYS, confluent::handle_tombstones, "Drops or rejects tombstones.";
     }
 };

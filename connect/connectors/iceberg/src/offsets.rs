@@ -60,7 +60,7 @@ impl TableOffsets {
     pub(crate) fn parse(property: &str, text: Option<&str>) -> Result<Self, Fault> {
         serde_json::from_str(text.unwrap_or("{}")).map(Self).map_err(|_| {
             Fault::lasting(
-                format!("the property {property} is damaged"),
+                format!("the property {property} is corrupt"),
                 "remove it and restart the task, which then continues at the offsets of its group",
             )
         })

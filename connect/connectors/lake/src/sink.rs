@@ -141,7 +141,7 @@ fn taken(partition: &TopicPartition, Cut { start, .. }: Cut, file: &str) -> Faul
     Fault::lasting(
         format!(
             "a file for {partition} from offset {start} would replace the older file {file}: the offsets have gone back, \
-                 the topic was created again, or another connector has written here"
+                 the topic was recreated, or another connector has written here"
         ),
         "write to a new directory, or move that file away and restart the task; milena.replace.files=true overwrites older files",
     )

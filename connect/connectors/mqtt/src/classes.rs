@@ -17,7 +17,7 @@ macro_rules! keys {
         Key::string("mqtt.username", "The user."),
         Key::password("mqtt.password", "The password of that user."),
         Key::string("mqtt.client.id", "An id that no other client has, in place of the derived one. Tasks after the first add `-N`."),
-        Key::int("mqtt.connect.timeout.seconds", "The time for a connection with its login.").range(1, 3600).default("30"),
+        Key::int("mqtt.connect.timeout.seconds", "The timeout for connecting and authenticating.").range(1, 3600).default("30"),
         Key::int("mqtt.keepalive.interval.seconds", "A connection ends after a silence of this time plus the timeout.")
             .range(1, 65_535)
             .default("60"),
@@ -77,7 +77,7 @@ pub(crate) static SOURCE: Class = Class {
             Key::int("records.buffer.queue.max.batch.size", "The most messages in a batch.")
                 .range(1, i32::MAX as i64)
                 .default("4096"),
-            Key::long("records.buffer.queue.empty.timeout", "Messages are passed on at once.").idle(),
+            Key::long("records.buffer.queue.empty.timeout", "Messages are passed on immediately.").idle(),
         ],
         create: |settings| Ok(Mqtt::boxed(settings, Direction::Source(SourceOptions::read(settings)?))),
     },

@@ -40,7 +40,7 @@ impl Connection {
         for address in &server.addresses {
             let name = format!("the MQTT server {address}");
             let late =
-                Fault::temporary("there is no answer within mqtt.connect.timeout.seconds").about(&name);
+                Fault::temporary("there is no response within mqtt.connect.timeout.seconds").about(&name);
             match timeout(server.timeout, Self::log_in(server, address, name)).await.unwrap_or(Err(late)) {
                 Ok(connection) => return Ok(connection),
                 Err(fault) => faults.push(fault),
@@ -74,9 +74,9 @@ impl Connection {
             }
             ConnectReturnCode::ServiceUnavailable => return Err(connection.broken("it is not available")),
             ConnectReturnCode::RefusedProtocolVersion => {
-                ("it refuses MQTT 3.1.1", "allow this version, then restart")
+                ("it rejects MQTT 3.1.1", "allow this version, then restart")
             }
-            ConnectReturnCode::BadClientId => ("it refuses the client id", "set an allowed mqtt.client.id"),
+            ConnectReturnCode::BadClientId => ("it rejects the client id", "set an allowed mqtt.client.id"),
             ConnectReturnCode::BadUserNamePassword | ConnectReturnCode::NotAuthorized => {
                 ("it refuses the login", "correct mqtt.username and mqtt.password, or the key store")
             }

@@ -57,7 +57,7 @@ impl Session {
     pub(crate) async fn open(login: &Login, query_time: Duration) -> Result<Self, Fault> {
         let opened = timeout(query_time.min(Duration::from_secs(30)), Connection::open(login)).await;
         let mut session = Self {
-            connection: opened.map_err(|_| Fault::temporary("the login gets no answer"))??,
+            connection: opened.map_err(|_| Fault::temporary("authentication gets no response"))??,
             query_time,
         };
         session.execute(SESSION).await?;

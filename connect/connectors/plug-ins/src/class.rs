@@ -60,7 +60,7 @@ impl Part for Planned {
 
 pub(crate) fn register(path: PathBuf, spec: &'static Spec, keys: &'static [Key]) -> &'static Class {
     REGISTERED.lock().push(Registered { path, spec, keys });
-    let plugin = Plugin { class: &spec.class, summary: "A plug-in.", keys, create };
+    let plugin = Plugin { class: &spec.class, summary: "A plugin.", keys, create };
     Box::leak(Box::new(Class { plugin, kind: spec.kind, task_class: &spec.class, defaults: &[] }))
 }
 

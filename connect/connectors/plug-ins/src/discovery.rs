@@ -37,7 +37,7 @@ pub async fn discover(directories: &[PathBuf], worker_keys: &[Key], catalog: &mu
                 leave_out(&path, format!("the class {} exists already", spec.class));
             }
             Ok((spec, keys)) => {
-                tracing::info!(class = spec.class, path = %path.display(), "found a plug-in");
+                tracing::info!(class = spec.class, path = %path.display(), "found a plugin");
                 catalog.classes.push(class::register(path, spec, keys.leak()));
             }
         }

@@ -85,8 +85,8 @@ pub(crate) fn raw(reader: &mut Reader<'_>) -> Result<Raw, Fault> {
 
 /// The fault for an answer that the protocol does not allow. A new process would give the same answer.
 pub(crate) fn breach(cause: impl Display) -> Fault {
-    let remedy = "correct the plug-in (docs/connect-plug-ins.md), then restart";
-    Fault::lasting(format!("an answer of the plug-in is not valid: {cause}"), remedy)
+    let remedy = "correct the plugin (docs/connect-plug-ins.md), then restart";
+    Fault::lasting(format!("a response from the plugin is not valid: {cause}"), remedy)
 }
 
 pub(crate) fn written(value: &(impl Serialize + ?Sized)) -> Raw {

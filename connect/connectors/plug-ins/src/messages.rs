@@ -11,7 +11,7 @@ use crate::json::{Part, Raw, Reader, array, breach, fields, object, optional, ra
 /// The version of the protocol. New members of requests do not raise it.
 pub(crate) const PROTOCOL: u32 = 1;
 /// The reason in the status for the member `dropped` of a result.
-pub(crate) const DROPPED: &str = "items that the plug-in has skipped";
+pub(crate) const DROPPED: &str = "items that the plugin has skipped";
 
 pub(crate) enum Request<'a> {
     Spec { protocol: u32 },

@@ -66,11 +66,11 @@ pub(crate) async fn log(output: impl AsyncRead + Unpin, program: String, passwor
         // The rest of a line can begin within a password.
         if std::mem::replace(&mut begins_line, part.ends_with(b"\n")) {
             let line = passwords.shown(String::from_utf8_lossy(&part).trim_end());
-            tracing::info!(program, line, "a plug-in has printed");
+            tracing::info!(program, line, "a plugin has printed");
         }
         count += 1;
         if count == LINES_MAX {
-            tracing::warn!(program, "a plug-in prints too much, and lines are left out");
+            tracing::warn!(program, "a plugin prints too much, and lines are left out");
         }
     }
 }

@@ -103,7 +103,7 @@ impl Process {
         self.last_id += 1;
         self.is_idle = false;
         let (line, time) = (request.line(self.last_id), self.program.answer_time);
-        let late = |_| Err(Fault::temporary(format!("there is no answer within {} ms", time.as_millis())));
+        let late = |_| Err(Fault::temporary(format!("there is no response within {} ms", time.as_millis())));
         let answer = timeout(time, self.exchange(&line)).await.unwrap_or_else(late);
         self.is_idle = answer.is_ok();
         answer.and_then(|line| result_of(&line, self.last_id)).map_err(|fault| self.program.named(fault))
@@ -130,7 +130,7 @@ impl Process {
         };
         match read.map_err(Fault::temporary)? {
             _ if answer.ends_with(b"\n") => Ok(answer),
-            ANSWER_BYTES_MAX => Err(Fault::temporary("an answer has more than 8 MiB")),
+            ANSWER_BYTES_MAX => Err(Fault::temporary("a response has more than 8 MiB")),
             _ => {
                 let status = self.child.wait().await.map_err(Fault::temporary)?;
                 Err(Fault::temporary(format!(
@@ -194,6 +194,6 @@ mod tests {
 
     #[tokio::test]
     async fn an_endless_answer_is_cut_off() {
-        assert_eq!(answer_of("cat /dev/zero >&3").await.unwrap_err(), "an answer has more than 8 MiB");
+        assert_eq!(answer_of("cat /dev/zero >&3").await.unwrap_err(), "a response has more than 8 MiB");
     }
 }

@@ -94,7 +94,7 @@ impl PlugInSource {
         let mut polled: Polled = self.process.call(&Request::Poll).await?;
         let (has_records, has_offsets) = (!polled.records.is_empty(), !polled.offsets.is_empty());
         if self.spec.exactly_once && has_records && !has_offsets {
-            return Err(breach("with exactly_once, records need offsets in the same answer"));
+            return Err(breach("with exactly_once, records need offsets in the same response"));
         }
         self.notices.dropped(DROPPED, polled.dropped, format_args!("request {}", self.process.last_id));
         let wait_ms = polled.wait_ms.unwrap_or(if has_records { 0 } else { IDLE_MS });
@@ -139,7 +139,7 @@ impl Polled {
                 Ok(record) => record,
                 Err(error) => {
                     let cause = format!("record {index}: {error}");
-                    skipped.ok_or_else(|| breach(&cause))?.dropped("bad records of the plug-in", 1, cause);
+                    skipped.ok_or_else(|| breach(&cause))?.dropped("bad records of the plugin", 1, cause);
                     continue;
                 }
             };

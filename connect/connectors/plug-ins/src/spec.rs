@@ -15,7 +15,7 @@ pub(crate) const MEMORY: &str = "plugin.memory.max.mib";
 
 /// The keys that every plug-in has besides its own.
 pub const KEYS: &[Key] = &[
-    Key::int(TIMEOUT, "How long a process may take for an answer. It is then killed, and started again.")
+    Key::int(TIMEOUT, "How long a process may take to respond. It is then killed and restarted.")
         .range(1, 86_400_000)
         .default("60000"),
     Key::int(MEMORY, "How much memory each process may allocate, on Linux. 0 sets no limit.")

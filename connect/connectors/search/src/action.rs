@@ -152,7 +152,7 @@ fn with_timestamp(json: &[u8], stream: &Stream, record: &Record) -> Result<Vec<u
 fn key_of(record: &Record) -> Result<String, DataError> {
     text_of(&record.key.value).filter(|id| (1..=ID_BYTES_MAX).contains(&id.len())).ok_or_else(|| {
         DataError::new(format!(
-            "the key ({}) must be an integer or a text of 1 to {ID_BYTES_MAX} bytes; use ExtractField$Key or key.ignore",
+            "the key ({}) must be an integer or a string of 1 to {ID_BYTES_MAX} bytes; use ExtractField$Key or key.ignore",
             record.key.value.type_name()
         ))
     })
@@ -179,6 +179,6 @@ fn routing_in(json: Option<&[u8]>, pointer: &str) -> Result<String, DataError> {
     match document.pointer(pointer) {
         Some(serde_json::Value::String(text)) if !text.is_empty() => Ok(text.clone()),
         Some(serde_json::Value::Number(number)) => Ok(number.to_string()),
-        _ => Err(DataError::new(format!("the value has no text and no number at {pointer}"))),
+        _ => Err(DataError::new(format!("the value has no string and no number at {pointer}"))),
     }
 }

@@ -31,7 +31,7 @@ impl Cluster {
             tls_prefix,
             connect_timeout_ms: "connection.timeout.ms",
             answer_timeout_ms: "read.timeout.ms",
-            login: "connection.username, connection.password or the rights of this user",
+            login: "connection.username, connection.password or the permissions of this user",
             proxy: Some(ProxyKeys {
                 address: "proxy.host",
                 port: Some("proxy.port"),
@@ -47,7 +47,7 @@ impl Cluster {
         let node = |url: &String| {
             let address =
                 HttpAddress::parse(url).ok().filter(|_| !url.contains('?') && urls.len() <= NODES_MAX);
-            let expected = format!("must be up to {NODES_MAX} URLs of HTTP, without a login or a query");
+            let expected = format!("must be up to {NODES_MAX} HTTP URLs, without credentials or a query");
             let address = address.ok_or_else(|| Problems::of(keys.url, expected))?;
             let base = address.path.trim_end_matches('/').to_owned();
             Ok((Service::new(address, headers.clone(), settings, keys)?, base))

@@ -198,7 +198,7 @@ impl SearchSink {
     fn warn_of_repetition(&mut self, Origin { partition, offset, .. }: &Origin) {
         self.repeated += 1;
         if self.repeated.is_power_of_two() {
-            let help = "harmless after a crash or a retry, unless another program has filled the index from an earlier topic";
+            let help = "harmless after a crash or a retry, unless another application has filled the index from an earlier topic";
             tracing::warn!(%partition, %offset, count = self.repeated, help, "the id of a record is already in use");
         }
     }

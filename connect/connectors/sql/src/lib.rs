@@ -10,7 +10,7 @@ macro_rules! keys {
             crate::url::URL,
             Key::string("connection.user", "The user, unless the URL has one."),
             crate::url::PASSWORD,
-            Key::password("connection.", "Further parameters of the URL."),
+            Key::password("connection.", "Additional parameters of the URL."),
             Key::string("dialect.name", "It must agree with the URL."),
             Key::string("db.timezone", crate::times::ZONE_DOC).default("UTC"),
             $($key,)*
@@ -33,7 +33,7 @@ use connector::Class;
 pub static CLASSES: [&Class; 5] =
     [&sink::CONFLUENT, &sink::DEBEZIUM, &sink::AIVEN, &source::CONFLUENT, &source::AIVEN];
 
-const BACKOFF: &str = "The pause after the first temporary fault.";
+const BACKOFF: &str = "The pause after the first transient failure.";
 const ENDLESS: &str = "A task waits for its database without end.";
 const QUOTING: &str = "Whether names keep their case. They are quoted in either case.";
 

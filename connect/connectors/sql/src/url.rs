@@ -76,7 +76,7 @@ impl Url {
             "sqlite" => (Dialect::Sqlite, "0"),
             _ => {
                 return Err(problem(
-                    "must begin with jdbc:postgresql:, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite: \
+                    "must start with jdbc:postgresql:, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite: \
                      (other databases need Java's workers: docs/connect-java.md)",
                 ));
             }

@@ -31,7 +31,7 @@ pub const COMMON_KEYS: &[Key] = &[
         "How many milliseconds a converter waits for its registry before the task fails; -1 is for ever.",
     )
     .default("-1"),
-    Key::long("errors.retry.delay.max.ms", "The longest pause between attempts after a temporary fault.")
+    Key::long("errors.retry.delay.max.ms", "The longest pause between attempts after a transient failure.")
         .default("10000")
         .range(1, 86_400_000),
     Key::boolean(
@@ -51,7 +51,7 @@ pub const COMMON_KEYS: &[Key] = &[
 
 /// The further keys of sources.
 pub const SOURCE_KEYS: &[Key] = &[
-    Key::string("exactly.once.support", "`required` refuses a worker or a class without it.")
+    Key::string("exactly.once.support", "`required` rejects a worker or a class without it.")
         .one_of(&["requested", "required"])
         .default("requested"),
     Key::string(
@@ -67,7 +67,7 @@ pub const SOURCE_KEYS: &[Key] = &[
     .range(0, 86_400_000),
     Key::string(
         "offsets.storage.topic",
-        "A further topic for the offsets of this connector, which has precedence over the worker's.",
+        "An additional topic for the offsets of this connector, which has precedence over the worker's.",
     ),
     Key::list(
         "topic.creation.groups",

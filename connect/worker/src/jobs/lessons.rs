@@ -50,7 +50,7 @@ impl Lessons {
             _ => return fault,
         }
         Fault::temporary(format!(
-            "{}; the task starts again to skip this record, which is faster with the right DescribeConfigs",
+            "{}; the task starts again to skip this record, which is faster with the DescribeConfigs permission",
             fault.cause
         ))
     }

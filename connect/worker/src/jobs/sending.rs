@@ -245,7 +245,7 @@ impl<'a> Sender<'a> {
 
     async fn try_timestamp(&mut self, unit: &Unit<'_>, record: ProducerRecord<'_>) -> Result<(), Fault> {
         let time_ms = record.timestamp.unwrap_or_else(|| Clock::System.now_ms());
-        let cause = format!("the topic refuses its timestamp {time_ms}");
+        let cause = format!("the topic rejects its timestamp {time_ms}");
         if self.lessons.timestamps.contains(record.topic, time_ms) {
             return self.skip(record.topic, cause);
         }
@@ -256,7 +256,10 @@ impl<'a> Sender<'a> {
             {
                 if record.timestamp.is_none() {
                     let remedy = "correct the clock of the worker or of the brokers, then restart";
-                    return Err(Fault::lasting(format!("the worker's own time is refused: {error}"), remedy));
+                    return Err(Fault::lasting(
+                        format!("the worker's own time is rejected: {error}"),
+                        remedy,
+                    ));
                 }
                 if let Unit::Transaction(_) = unit {
                     self.lessons.timestamps.insert(record.topic, time_ms);

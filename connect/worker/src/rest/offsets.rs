@@ -223,7 +223,7 @@ impl Group {
     fn busy(&self) -> Error {
         Error::Status(
             409,
-            format!("the group {} still has members: try again when their sessions have ended", self.id),
+            format!("the group {} still has members: retry when their sessions have ended", self.id),
         )
     }
 }

@@ -49,9 +49,10 @@ impl Reach {
         let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
         match own.is_empty() {
             _ if needed.is_in(granted) => Ok(Self::Described(own)),
-            true => {
-                Err(Error::Status(403, format!("this request needs the right {needed:?} on the cluster")))
-            }
+            true => Err(Error::Status(
+                403,
+                format!("this request needs the {needed:?} permission on the cluster"),
+            )),
             false => Ok(Self::Teams(own)),
         }
     }

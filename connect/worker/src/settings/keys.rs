@@ -5,7 +5,7 @@ use connection::logins::LoginDemand;
 
 const DAY_MS: i64 = 86_400_000;
 const REPLICAS: &str = "The replicas of the new topic. Without a value 3, or as many as there are brokers; -1 is the default of the cluster.";
-const FURTHER: &str = "Further settings of the new topic.";
+const FURTHER: &str = "Additional settings of the new topic.";
 const OF_CONVERTER: &str = "The settings of that converter.";
 
 pub(super) const STRICT: &str = "milena.strict.keys";
@@ -15,7 +15,7 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::list("bootstrap.servers", "Brokers of the cluster.").default("localhost:9092"),
     Key::string("group.id", "The group of the workers. Each group needs its own three topics.")
         .default("connect-cluster"),
-    Key::list("listeners", "The URLs of the REST API. One beyond loopback needs logins.")
+    Key::list("listeners", "The URLs of the REST API. One beyond loopback needs authentication.")
         .default("http://127.0.0.1:8083"),
     Key::string(
         "listeners.https.ssl.",
@@ -46,7 +46,7 @@ pub const WORKER_KEYS: &[Key] = &[
     ),
     Key::string(
         "plugin.path",
-        "Directories with [plug-ins](connect-plug-ins.md), between commas. Java's archives in them are not loaded.",
+        "Directories with [plugins](connect-plug-ins.md), separated by commas. JAR files in them are not loaded.",
     ),
     Key::string("config.storage.topic", "The topic for the settings of connectors.")
         .default("connect-configs"),
@@ -112,7 +112,7 @@ pub const WORKER_KEYS: &[Key] = &[
     ),
     Key::string(
         "milena.bus.allowed.addresses",
-        "The addresses and ranges, such as `10.1.0.0/16`, that webhooks of [buses](event-bus.md) may have besides public ones. Without a value loopback, if the worker has no logins and listens only there.",
+        "The addresses and ranges, such as `10.1.0.0/16`, that webhooks of [buses](event-bus.md) may have besides public ones. Without a value loopback, if the worker has no authentication and listens only there.",
     ),
     Key::list(
         "milena.bus.retry.delays.ms",
@@ -121,7 +121,7 @@ pub const WORKER_KEYS: &[Key] = &[
     .default("5000,300000,1800000,7200000,18000000"),
     Key::long(
         "milena.bus.rights.interval.ms",
-        "How often the rights of the authors of rules and sources are checked, and whether these users still exist.",
+        "How often the permissions of the authors of rules and sources are checked, and whether these users still exist.",
     )
     .default("5000")
     .range(100, DAY_MS),
@@ -136,10 +136,10 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::string("milena.bus.aws.account", "The account in the ARNs and the envelopes of EventBridge.")
         .default("000000000000"),
     Key::string("milena.bus.aws.region", "The region in them.").default("us-east-1"),
-    Key::boolean(STRICT, "Whether the worker and its connectors are refused for [keys that would get a note or a warning](connect.md#configs-for-java).")
+    Key::boolean(STRICT, "Whether the worker and its connectors are rejected for [keys that would get a note or a warning](connect.md#configs-for-java).")
         .default("false"),
     Key::string("rest.host.name", "Of Kafka 2: the host in `listeners`."),
     Key::string("rest.port", "Of Kafka 2: the port in `listeners`. Alone, it stays on loopback."),
-    Key::list("rest.extension.classes", "Java's classes are not loaded. They usually add logins, so users must log in if there are any."),
+    Key::list("rest.extension.classes", "Java classes are not loaded. They usually add authentication, so users must authenticate if there are any."),
     Key::original(include_str!("worker.keys")),
 ];

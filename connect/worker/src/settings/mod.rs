@@ -279,7 +279,7 @@ mod tests {
         };
         assert!(read(&[]).unwrap().listeners.logins.is_none());
         assert!(read_with("").unwrap().listeners.logins.is_some());
-        assert!(read_with("consumer.").err().unwrap().contains("needs logins"));
+        assert!(read_with("consumer.").err().unwrap().contains("needs authentication"));
     }
 
     #[test]
@@ -290,7 +290,7 @@ mod tests {
             ("milena.logins", "always"),
         ];
         for line in lines.into_iter().chain([("rest.extension.classes", "BasicAuthSecurityRestExtension")]) {
-            assert!(read(&[line]).err().unwrap().contains("needs logins"), "{line:?}");
+            assert!(read(&[line]).err().unwrap().contains("needs authentication"), "{line:?}");
         }
     }
 }

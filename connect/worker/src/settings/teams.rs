@@ -32,7 +32,7 @@ impl Teams {
         let all = settings.family(PREFIX);
         let names = BTreeSet::from_iter(all.keys().map(|key| key.split('.').next().unwrap_or_default()));
         if !names.is_empty() && !has_logins {
-            return Err(Problems::of("milena.team.*", "teams need logins: set milena.logins=always"));
+            return Err(Problems::of("milena.team.*", "teams need authentication: set milena.logins=always"));
         }
         let team = |name: &str| {
             Team::read(name, below(&all, &format!("{name}.")), of_worker)
@@ -95,9 +95,10 @@ impl Team {
                 .is_some_and(|(_, rest)| OF_LOGINS.iter().any(|start| rest.starts_with(start)))
         };
         match config.keys().find(chooses_login) {
-            Some(key) => {
-                Err(Problems::of(key, format!("a connector of the team {name} has the login of the team")))
-            }
+            Some(key) => Err(Problems::of(
+                key,
+                format!("a connector of the team {name} has the credentials of the team"),
+            )),
             None => Ok(()),
         }
     }

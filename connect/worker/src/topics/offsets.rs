@@ -147,7 +147,7 @@ impl<'a> OffsetStore<'a> {
         for log in self.logs() {
             let damaged = |error| {
                 Fault::lasting(
-                    format!("an offset in {} is damaged: {error}", log.topic),
+                    format!("an offset in {} is corrupt: {error}", log.topic),
                     "stop the connector, and set its offsets",
                 )
             };

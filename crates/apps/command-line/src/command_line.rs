@@ -59,21 +59,21 @@ pub struct CommandLine {
 pub enum Command {
     /// Start a node; the same as no command
     Start(StartArguments),
-    /// Start every part in a temporary directory, with flights that flow through all of them
+    /// Start all services in a temporary directory, with sample flight data flowing through them
     Demo(DemoArguments),
     /// Send the lines of standard input, or of files, to a topic
     Produce(ProduceArguments),
-    /// Print the records of topics, one on each line
+    /// Print the records of topics, one per line
     Consume(ConsumeArguments),
-    /// Show why something waits, and what ends the wait
+    /// Show why something waits, and what would unblock it
     Why {
         /// The subject.
         #[command(subcommand)]
         verb: WhyVerb,
     },
-    /// Find problems of this machine, a cluster and its services, and show the remedies
+    /// Find problems with this machine, a cluster and its services, and suggest fixes
     Doctor(Box<DoctorArguments>),
-    /// Show live figures of a cluster: throughput, lag, partitions
+    /// Show live cluster metrics: throughput, lag, partitions
     Top(TopArguments),
     /// Show clusters in a browser: topics, records, groups and their lag
     Console(ConsoleArguments),
@@ -81,9 +81,9 @@ pub enum Command {
     Registry(ServiceArguments),
     /// Serve an HTTP API for records, and Confluent's REST v2 and v3, for any Kafka cluster
     Rest(ServiceArguments),
-    /// Run a worker of Connect, which copies records from and to other systems
+    /// Run a Kafka Connect worker, which copies records from and to other systems
     Connect(ConnectArguments),
-    /// Run a server for JMS applications and other clients of AMQP 1.0
+    /// Run a server for JMS applications and other AMQP 1.0 clients
     Amqp(AmqpArguments),
     /// Topics and their partitions
     Topic {
@@ -103,7 +103,7 @@ pub enum Command {
         #[command(subcommand)]
         verb: SchemaVerb,
     },
-    /// Connectors, in any cluster of Kafka Connect
+    /// Connectors, in any Kafka Connect cluster
     Connector {
         /// The verb.
         #[command(subcommand)]
@@ -115,7 +115,7 @@ pub enum Command {
         #[command(subcommand)]
         verb: BusVerb,
     },
-    /// Queues, topics and subscriptions of JMS
+    /// JMS queues, topics and subscriptions
     Jms {
         /// What to do.
         #[command(subcommand)]
@@ -149,9 +149,9 @@ pub enum Command {
     Balance(BalanceArguments),
     /// Save topics, settings, ACLs and offsets in remote storage now, or verify the backup
     Backup(BackupArguments),
-    /// Bring back a cluster or a topic from remote storage
+    /// Restore a cluster or a topic from remote storage
     Restore(RestoreArguments),
-    /// Copy another cluster with the same offsets: move in from any Kafka, or keep a standby
+    /// Copy another cluster with the same offsets: migrate from any Kafka cluster, or keep a standby
     Link {
         /// The verb.
         #[command(subcommand)]
@@ -182,7 +182,7 @@ pub enum Command {
         #[command(subcommand)]
         verb: UserVerb,
     },
-    /// Delegation tokens: logins for jobs, which expire
+    /// Delegation tokens: expiring credentials for jobs
     Token {
         /// The verb.
         #[command(subcommand)]
@@ -194,7 +194,7 @@ pub enum Command {
         #[command(subcommand)]
         verb: AclVerb,
     },
-    /// The audit trail: who did what, and who was refused
+    /// The audit trail: who did what, and who was denied
     Audit(AuditArguments),
     /// Certificates, passwords and settings for a secured cluster
     Security {
@@ -242,7 +242,7 @@ pub enum Command {
     },
     /// Show the cause of an error code, and the solution
     Explain(ExplainArguments),
-    /// Print the licences of Milena and of the libraries in the program
+    /// Print the licences of Milena and of the libraries in the binary
     #[command(alias = "licences")]
     Licenses,
     /// Print the completion script for a shell, which completes commands, topics and groups

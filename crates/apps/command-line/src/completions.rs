@@ -18,7 +18,7 @@ const FIRST_COMPLETION: &[u8] = b"[ \"$funcstack[1]\" != _milena ] || _clap_dyna
 
 #[derive(Args, Clone, Debug)]
 pub struct CompletionsArguments {
-    /// The shell: bash, elvish, fish, powershell or zsh. Load the script in the start file of the shell, for
+    /// The shell: bash, elvish, fish, powershell or zsh. Load the script in the shell's startup file, for
     /// example with source <(milena completions bash) in .bashrc.
     pub shell: String,
 }

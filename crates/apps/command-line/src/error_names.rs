@@ -39,14 +39,14 @@ const OTHERS: &[(&str, ErrorCode)] = &[
 const OF_CLIENTS: &[(&str, &str)] = &[
     (
         "TimeoutException",
-        "the client got no answer in time, or the broker did not finish (REQUEST_TIMED_OUT). \"not present in metadata\": the topic \
+        "the client got no response in time, or the broker did not finish (REQUEST_TIMED_OUT). \"not present in metadata\": the topic \
          does not exist, or no broker was reached. \"Expiring ... record(s)\": the leader did not acknowledge within \
          delivery.timeout.ms.\nhelps: check bootstrap.servers and advertised.listeners; milena why partition TOPIC-PARTITION shows what \
          requests wait for",
     ),
     (
         "DisconnectException",
-        "the connection ended before the answer. Clients try again.\nhelps: if it happens often, compare security.protocol with the \
+        "the connection closed before the response. Clients retry.\nhelps: if it happens often, compare security.protocol with the \
          listener's, and look into the log of the broker",
     ),
     (
@@ -109,7 +109,7 @@ const OF_CLIENTS: &[(&str, &str)] = &[
     ),
     (
         "AuthorizerNotReadyException",
-        "the node is starting, and does not know the ACLs yet. Clients try again.\nhelps: wait a moment",
+        "the node is starting, and does not know the ACLs yet. Clients retry.\nhelps: wait a moment",
     ),
 ];
 

@@ -21,8 +21,8 @@ const ALERTS: (&str, &str) = (include_str!("../../../../docs/alerts.md"), "\n## 
 
 #[derive(Args, Clone, Debug)]
 pub struct ExplainArguments {
-    /// The code in brackets of a message or in the log, such as port-taken or disk-error, or the whole message; one of Kafka's, by name or
-    /// number; an exception of Java's clients; an error of librdkafka; or the name of an alert.
+    /// The code in brackets of a message or in the log, such as port-taken or disk-error, or the whole message; a Kafka error, by name or
+    /// number; a Java client exception; a librdkafka error; or the name of an alert.
     #[arg(allow_negative_numbers = true)]
     pub code: String,
 }
@@ -54,7 +54,7 @@ fn text_of_code(code: &str) -> Result<String, Failure> {
     }
     let number = || code.parse().ok().and_then(ErrorCode::from_code);
     if let Some(error) = error_names::code(code).or_else(number) {
-        let retried = if error.is_retriable() { "Clients try again." } else { "Clients do not try again." };
+        let retried = if error.is_retriable() { "Clients retry." } else { "Clients do not retry." };
         let (number, meaning, remedy) = (error.code(), meaning(error), remedy(error));
         return Ok(format!("{error} ({number}): {meaning}. {retried}\nhelps: {remedy}"));
     }
@@ -116,7 +116,7 @@ fn every_alert_is_explained() {
 #[test]
 fn kafkas_codes_are_explained_by_name_and_by_number() {
     let text = |code: &str| text_of(code).expect(code);
-    let expected = "NOT_CONTROLLER (41): another node is the active controller. Clients try again.\nhelps: ";
+    let expected = "NOT_CONTROLLER (41): another node is the active controller. Clients retry.\nhelps: ";
     assert!(text("NOT_CONTROLLER").starts_with(expected));
     for name in ["not_controller", "41", "org.apache.kafka.common.errors.NotControllerException"] {
         assert_eq!(text(name), text("NOT_CONTROLLER"), "{name}");

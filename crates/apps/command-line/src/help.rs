@@ -29,7 +29,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ),
     ("Secure a cluster", &["security", "user", "acl", "token", "audit"]),
     ("Files of a node", &["storage", "log"]),
-    ("This program", &["ctx", "kafka", "completions", "man", "licenses"]),
+    ("This tool", &["ctx", "kafka", "completions", "man", "licenses"]),
 ];
 
 /// Whether the command line asks for the help of the whole program; `Some(true)` for its long form.

@@ -16,7 +16,7 @@ const fn error(number: i16, name: &'static str, text: &'static str, meaning: &'s
 #[rustfmt::skip]
 const ERRORS: [LocalError; 15] = [
     error(-195, "_TRANSPORT", "Broker transport failure",
-        "the client cannot connect to a broker, or has lost the connection. It tries again.\nhelps: check that the broker runs, and that \
+        "the client cannot connect to a broker, or has lost the connection. It retries.\nhelps: check that the broker runs, and that \
          its advertised.listeners has an address that the client can reach; milena doctor shows it"),
     error(-193, "_RESOLVE", "Host resolution failure",
         "the name of a broker has no address on the client's machine.\nhelps: correct bootstrap.servers or, if the name comes from the \
@@ -32,10 +32,10 @@ const ERRORS: [LocalError; 15] = [
     error(-188, "_UNKNOWN_TOPIC", "Unknown topic",
         "the topic does not exist.\nhelps: milena topic list shows the topics; milena topic create creates it"),
     error(-187, "_ALL_BROKERS_DOWN", "All broker connections are down",
-        "no broker can be reached. The client tries again.\nhelps: check that a broker runs, and that security.protocol is that of its \
+        "no broker can be reached. The client retries.\nhelps: check that a broker runs, and that security.protocol matches its \
          listener; milena doctor shows it"),
     error(-185, "_TIMED_OUT", "Timed out",
-        "there was no answer in time, mostly because no broker was reached.\nhelps: check bootstrap.servers and advertised.listeners"),
+        "there was no response in time, usually because no broker was reached.\nhelps: check bootstrap.servers and advertised.listeners"),
     error(-184, "_QUEUE_FULL", "Queue full",
         "the producer has more unsent records than queue.buffering.max.messages or queue.buffering.max.kbytes.\nhelps: call poll() while \
          producing, and wait until there is room"),
@@ -43,7 +43,7 @@ const ERRORS: [LocalError; 15] = [
         "there is no TLS connection; the log of the client names the cause.\nhelps: set ssl.ca.location to the authority of the broker's \
          certificate; the certificate has to have the name in bootstrap.servers"),
     error(-169, "_AUTHENTICATION", "Authentication failure",
-        "the broker refuses user name, password or token.\nhelps: check sasl.mechanisms, sasl.username and sasl.password; milena user \
+        "the broker rejects the user name, password or token.\nhelps: check sasl.mechanisms, sasl.username and sasl.password; milena user \
          list shows the users"),
     error(-168, "_NO_OFFSET", "No offset stored",
         "there is nothing to commit: the consumer has read no record since the last commit.\nhelps: nothing to do"),

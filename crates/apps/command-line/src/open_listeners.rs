@@ -20,7 +20,7 @@ pub(crate) fn warn(config: &NodeConfig) {
         if believes_every_token(config, &listener.name) {
             tracing::warn!(
                 listener = listener.name,
-                "anyone who can reach this port can log in as any user, because tokens need no signature: \
+                "anyone who can reach this port can authenticate as any user, because tokens need no signature: \
                  `milena config explain sasl.oauthbearer.jwks.endpoint.url` shows the setting that requires one"
             );
         }

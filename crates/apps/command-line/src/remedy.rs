@@ -13,7 +13,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
              consumer"
         }
         E::CorruptMessage => {
-            "if it comes from a read, milena log dump shows the damaged batch, and milena doctor checks the broker; if it comes \
+            "if it comes from a read, milena log dump shows the corrupt batch, and milena doctor checks the broker; if it comes \
              from a write, check the producer and the network"
         }
         E::UnknownTopicOrPartition => "milena topic list shows the topics; milena topic create creates it",
@@ -41,7 +41,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
         E::ReplicaNotAvailable => "milena topic describe TOPIC shows the replicas; ask a broker that has one",
         E::MessageTooLarge | E::RecordListTooLarge => {
             "milena config set topic TOPIC max.message.bytes=BYTES allows larger records, and segment.bytes larger batches; the \
-             producer also needs a larger max.request.size. Or send less at once, or compressed"
+             producer also needs a larger max.request.size. Or send less per request, or compress it"
         }
         E::StaleControllerEpoch
         | E::StaleBrokerEpoch
@@ -84,23 +84,23 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
         E::InvalidSessionTimeout => "change session.timeout.ms of the consumer, or the limits of the broker",
         E::InvalidCommitOffsetSize => "commit a shorter text with the offsets",
         E::TopicAuthorizationFailed => {
-            "milena acl why shows the rule that decided; milena acl allow USER read --topic TOPIC, or write, adds a right"
+            "milena acl why shows the rule that decided; milena acl allow USER read --topic TOPIC, or write, adds a permission"
         }
         E::GroupAuthorizationFailed => {
-            "milena acl why shows the rule that decided; milena acl allow USER read --group GROUP adds the right"
+            "milena acl why shows the rule that decided; milena acl allow USER read --group GROUP adds the permission"
         }
         E::ClusterAuthorizationFailed => {
-            "milena acl why shows the rule that decided; use a user with rights for the cluster, or one of super.users"
+            "milena acl why shows the rule that decided; use a user with permissions on the cluster, or one of super.users"
         }
         E::TransactionalIdAuthorizationFailed => {
-            "milena acl why shows the rule that decided; the user needs the right to write with this transactional id"
+            "milena acl why shows the rule that decided; the user needs permission to write with this transactional id"
         }
         E::InvalidTimestamp => {
             "correct the clock or the timestamps of the producer, or change message.timestamp.before.max.ms and \
              message.timestamp.after.max.ms of the topic"
         }
         E::UnsupportedSaslMechanism => "set sasl.mechanism of the client to one of the listener",
-        E::IllegalSaslState => "set security.protocol of the client to that of the listener",
+        E::IllegalSaslState => "set security.protocol of the client to match the listener",
         E::UnsupportedVersion => {
             "use a newer broker, or an older client; milena feature list shows the levels of the cluster"
         }
@@ -116,10 +116,10 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "the feature needs a newer record format: write the records to a new topic"
         }
         E::PolicyViolation => {
-            "the message names the rule; ask for less at once, or ask those who run the cluster"
+            "the message names the rule; request less at a time, or contact the cluster's administrators"
         }
         E::OutOfOrderSequenceNumber => {
-            "records may be lost: end the producer, and begin again with the first one that is missing"
+            "records may be lost: close the producer, and restart from the first one that is missing"
         }
         E::InvalidProducerEpoch | E::ProducerFenced => {
             "end this producer; if both should work, each needs its own transactional.id"
@@ -132,7 +132,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "lower transaction.timeout.ms of the producer, or raise the limit of the brokers"
         }
         E::ConcurrentTransactions => {
-            "producers try again; milena why txn ID shows what the transaction waits for"
+            "producers retry; milena why txn ID shows what the transaction waits for"
         }
         E::SecurityDisabled => "set authorizer.class.name on all nodes; docs/security.md shows how",
         E::OperationNotAttempted => "correct the part of the request that failed, and repeat it",
@@ -159,11 +159,11 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "get a new one with milena token create, and run milena token renew ID before it expires"
         }
         E::DelegationTokenOwnerMismatch => {
-            "log in as the owner or a renewer of the token; milena token list shows them"
+            "authenticate as the owner or a renewer of the token; milena token list shows them"
         }
         E::DelegationTokenAuthorizationFailed => "milena acl allow USER create-tokens --user OWNER",
         E::DelegationTokenRequestNotAllowed => {
-            "log in with a password or a certificate, and not with a token"
+            "authenticate with a password or a certificate, and not with a token"
         }
         E::InvalidPrincipalType => "write the principal as User:NAME",
         E::NonEmptyGroup | E::GroupSubscribedToTopic => {
@@ -177,7 +177,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
         | E::InvalidShareSessionEpoch
         | E::UnknownSubscriptionId
         | E::SnapshotNotFound
-        | E::PositionOutOfRange => "nothing to do: clients and nodes begin again themselves",
+        | E::PositionOutOfRange => "nothing to do: clients and nodes start over automatically",
         E::ListenerNotFound => {
             "give all brokers a listener of this name; milena node list shows their addresses"
         }
@@ -194,7 +194,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
         }
         E::InvalidRecord => "give records of compacted topics a key, and check the producer",
         E::UnstableOffsetCommit => "milena txn list shows the open transactions",
-        E::ThrottlingQuotaExceeded => "milena quota describe shows the quotas; do less at once",
+        E::ThrottlingQuotaExceeded => "milena quota describe shows the quotas; reduce the load",
         E::ResourceNotFound => "check the name",
         E::DuplicateResource => "name each item once",
         E::UnacceptableCredential => "give a user name, and a number of iterations between 4096 and 16384",
@@ -208,13 +208,13 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "give brokers and controllers the same principal.builder.class, and the same version"
         }
         E::UnknownTopicId | E::InconsistentTopicId => {
-            "clients ask for the new id. If it stays after a topic was created again, restart the client"
+            "clients ask for the new id. If it stays after a topic was recreated, restart the client"
         }
         E::DuplicateBrokerRegistration => {
             "give each broker its own node.id; after a crash, wait until the old session has ended"
         }
         E::InconsistentClusterId => {
-            "check the addresses of the controllers, and cluster.id in meta.properties: the directory may be that of another cluster"
+            "check the addresses of the controllers, and cluster.id in meta.properties: the directory may belong to another cluster"
         }
         E::TransactionalIdNotFound => "milena txn list shows the transactional ids",
         E::IneligibleReplica => "nothing to do: the replica joins when its broker is in service",
@@ -225,7 +225,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "set group.remote.assignor to one of group.consumer.assignors of the brokers, or use the same strategy in all members"
         }
         E::MismatchedEndpointType => {
-            "use --bootstrap-server with the address of a broker, and --bootstrap-controller of Kafka's tools with that of a controller"
+            "use --bootstrap-server with the address of a broker, and --bootstrap-controller of Kafka's tools with the address of a controller"
         }
         E::UnsupportedEndpointType => "ask a newer node",
         E::UnknownControllerId | E::VoterNotFound => "milena cluster quorum shows the controllers",

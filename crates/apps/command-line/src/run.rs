@@ -126,7 +126,7 @@ pub(crate) async fn run(
         node.hang_up().await;
         return Err(failure);
     }
-    tracing::info!("stopping; another signal, a second from now or later, ends the node at once");
+    tracing::info!("stopping; another signal, a second from now or later, stops the node immediately");
     names.abort();
     // The console and the services need the node for their last requests.
     drop(console);

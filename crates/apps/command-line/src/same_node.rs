@@ -20,7 +20,7 @@ pub(crate) async fn warn(config: &NodeConfig) {
         tracing::warn!(
             address,
             node = config.node_id.0,
-            "another process already answers at the address of this node: if another machine has the same settings, \
+            "another process already responds at the address of this node: if another machine has the same settings, \
              stop this one, and give it its own file"
         );
     }

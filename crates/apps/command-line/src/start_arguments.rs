@@ -10,7 +10,7 @@ use terminal::logging::LogArguments;
 /// Options of `milena start`.
 #[derive(Args, Clone, Debug, Default)]
 pub struct StartArguments {
-    /// A server.properties of Apache Kafka [default: MILENA_CONFIG, else none].
+    /// An Apache Kafka server.properties file [default: MILENA_CONFIG, else none].
     ///
     /// A file that sets process.roles describes the whole node, as in Apache Kafka. Any other file only
     /// overrides the embedded defaults: one node for clients on this machine, at 127.0.0.1:9092, with its
@@ -18,7 +18,7 @@ pub struct StartArguments {
     #[arg(short = 'c', long, value_name = "FILE", help_heading = "Node")]
     pub config: Option<PathBuf>,
 
-    /// Set a key, and override the file; may be repeated.
+    /// Set a property, overriding the file; may be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE", add = completion::keys(KeyFamily::Broker, "="), help_heading = "Node")]
     pub overrides: Vec<String>,
 
@@ -35,7 +35,7 @@ pub struct StartArguments {
 
     /// Listen for clients on this port; 0 chooses a free one.
     ///
-    /// Clients get the same port, unless advertised.listeners and listeners have different ports.
+    /// The same port is advertised to clients, unless advertised.listeners and listeners have different ports.
     #[arg(long, help_heading = "Node")]
     pub port: Option<u16>,
 
@@ -51,26 +51,26 @@ pub struct StartArguments {
     #[arg(long, conflicts_with = "data_dir", help_heading = "Node")]
     pub ephemeral: bool,
 
-    /// Start every part: the console, the schema registry, the HTTP API, a worker of Connect and a server for JMS [default: MILENA_ALL].
+    /// Start all services: the console, the schema registry, the HTTP API, a Connect worker and a JMS server [default: MILENA_ALL].
     ///
-    /// The worker is a child process, which is started again if it dies. With --port 0, all parts get free ports. If
-    /// --config is NAME.properties, the parts take their files from the directory NAME.services.
+    /// The worker is a child process, which is restarted if it dies. With --port 0, all services get free ports. If
+    /// --config is NAME.properties, the services read their files from the directory NAME.services.
     #[arg(long, help_heading = "Node")]
     pub all: bool,
 
-    /// Serve the console, and print its link; milena.console.listener says where.
+    /// Serve the console, and print its link; milena.console.listener sets the address.
     #[arg(long, help_heading = "Node")]
     pub console: bool,
 
-    /// Serve a schema registry at 127.0.0.1:8081, or where milena.registry.listener says.
+    /// Serve a schema registry at 127.0.0.1:8081, or at milena.registry.listener.
     #[arg(long, help_heading = "Node")]
     pub registry: bool,
 
-    /// Serve the HTTP API at 127.0.0.1:8082, or where milena.rest.listener says.
+    /// Serve the HTTP API at 127.0.0.1:8082, or at milena.rest.listener.
     #[arg(long, help_heading = "Node")]
     pub rest: bool,
 
-    /// Stop when the process that started the node ends, however it ends: for tests.
+    /// Stop when the process that started the node exits for any reason; for tests.
     #[arg(long, help_heading = "Node")]
     pub end_with_parent: bool,
 

@@ -18,16 +18,16 @@ use types::NodeId;
 /// The options.
 #[derive(Args, Clone, Debug)]
 pub struct BalanceArguments {
-    /// Show the moves that are under way, also those of milena node drain and milena node disks.
+    /// Show the moves in progress, including those started by milena node drain and milena node disks.
     #[arg(long, group = "instead", conflicts_with_all = ["throttle", "dry_run"])]
     pub status: bool,
 
-    /// Wait until all moves have ended, and remove their throttles; for an interrupted command. With --throttle,
+    /// Wait until all moves have finished, and remove their throttles; for an interrupted command. With --throttle,
     /// change their speed.
     #[arg(long, group = "instead", conflicts_with = "dry_run")]
     pub wait: bool,
 
-    /// Cancel all moves that are under way. What has arrived stays.
+    /// Cancel all moves in progress. Completed moves stay.
     #[arg(long, group = "instead", conflicts_with = "throttle")]
     pub stop: bool,
 
@@ -178,7 +178,7 @@ async fn expect_way_back(admin: &Admin, look: &Look, back: &Work) -> Result<(), 
     let targets = arrived.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).collect();
     if let Some(error) = tiering::refused_moves(admin, &targets).await?.into_values().find_map(Result::err) {
         return Err(refusal(format!(
-            "nothing is moved back ({error}): give that broker the settings of the store, and run the command again"
+            "nothing is moved back ({error}): give that broker the object storage settings, and run the command again"
         )));
     }
     let of_moves = arrived.iter().filter_map(|it| {

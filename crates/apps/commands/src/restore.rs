@@ -43,7 +43,7 @@ const PARTITIONS: &[Column] = &[
 /// The options.
 #[derive(Args, Clone, Debug)]
 pub struct RestoreArguments {
-    /// The store: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file://DIRECTORY. It is the
+    /// The object storage location: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file://DIRECTORY. It is the
     /// brokers' own, or one of their milena.restore.sources.
     #[arg(long, value_name = "URL", value_parser = parse_url)]
     pub from: String,
@@ -60,11 +60,11 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "TIME", value_parser = past_time::parse_exact)]
     pub until: Option<i64>,
 
-    /// Which cluster is restored, if the store has the catalogs of several. The error lists their ids.
+    /// Which cluster is restored, if the location has the catalogs of several clusters. The error lists their ids.
     #[arg(long, value_name = "ID")]
     pub source: Option<Uuid>,
 
-    /// Go on although objects are missing or damaged, and give up the records on one side of them.
+    /// Continue even if objects are missing or corrupt, and discard the records on one side of them.
     #[arg(long, value_name = "RULE")]
     pub at_gap: Option<GapRule>,
 
@@ -114,14 +114,14 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         restored.map_err(|error| {
             match steps.has_begun() && !matches!(error, client::ClientError::Topic { .. }) {
                 true => {
-                    Failure::runtime("restore", format!("{error}; the restore goes on when you run it again"))
+                    Failure::runtime("restore", format!("{error}; the restore resumes when you run it again"))
                 }
                 false => failure(error, |reason| Failure::runtime("restore", reason)),
             }
         })
     })?;
     let damage =
-        (!restored.losses.is_empty()).then(|| "objects in the store are missing or damaged".to_owned());
+        (!restored.losses.is_empty()).then(|| "objects in object storage are missing or corrupt".to_owned());
     let records = missing_records(&restored).summary().or(damage);
     let shortfall = Shortfall::from_iter(records.into_iter().chain(restored.omissions.clone()));
     let objects = match (restored.partitions.is_empty(), restored.is_in_place) {

@@ -90,7 +90,7 @@ impl Drop for OwnTrail {
 fn own_config(client: Option<&[(String, String)]>) -> Result<ClientConfig, String> {
     let client = client.ok_or("there are several clusters")?;
     if has_sasl(client) && !client.iter().any(|(key, _)| key.starts_with("sasl.")) {
-        return Err("the server needs a login of its own in --command-config".to_owned());
+        return Err("the server needs credentials of its own in --command-config".to_owned());
     }
     client_config(client)
 }

@@ -114,7 +114,7 @@ async fn presence(service: &ListedService) -> Presence {
         Ok(address) if address.has_tls => Presence::Found,
         Ok(address) => match get(&address).await {
             Ok(Some(word)) if word == service.instance => Presence::Found,
-            Ok(_) => Presence::Unreached("another program answers there".to_owned()),
+            Ok(_) => Presence::Unreached("another application responds there".to_owned()),
             Err(reason) => Presence::Unreached(reason),
         },
     }

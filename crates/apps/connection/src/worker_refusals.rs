@@ -14,7 +14,7 @@ pub fn name_taken(name: &str) -> String {
 
 /// The message of a 500 for a request that has reached its time limit.
 pub fn timeout() -> String {
-    format!("Request {TIMED_OUT}: the brokers do not answer. A change may still take effect")
+    format!("Request {TIMED_OUT}: the brokers do not respond. A change may still take effect")
 }
 
 /// Whether the message of a 500 reports a timeout, so that the request may still take effect.

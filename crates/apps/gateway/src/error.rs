@@ -161,7 +161,7 @@ fn of_broker(code: ErrorCode) -> Option<Code> {
 /// The result of an admin call about one item.
 pub(crate) fn only<K, T>(outcomes: Outcomes<K, T>) -> Result<T> {
     let outcome = outcomes.into_values().next();
-    Ok(outcome.ok_or_else(|| Code::Kafka.because("the broker's answer lacks what was asked for"))??)
+    Ok(outcome.ok_or_else(|| Code::Kafka.because("the broker's response lacks the requested data"))??)
 }
 
 /// The results of an admin call about the items of a list. Items that were deleted since the listing, or that the user may not see, are

@@ -75,12 +75,12 @@ static MESSAGES: &[Route] = table! {
     "POST /topics/{topic}/messages?key&key_base64&partition&timestamp&lines&schema&subject&message&key_schema&key_subject&key_message&formats_and_defaults&normalize_keys",
         messages::write::write, "NewMessage > 200 Written", "Write the body as one value, or a record for each line";
     "GET /topics/{topic}/messages?from&after&partition&limit&wait&isolation&schema&encoding&group",
-        messages::read::read, "200 Line", "Read records as lines of JSON or as server-sent events";
+        messages::read::read, "200 Line", "Read records as JSON lines or as server-sent events";
     "POST /groups/{group}/ack", messages::ack::acknowledge, "Receipts > 204, 409 Failures", "Acknowledge records of a share group";
 };
 
 static V2: &[Route] = table! {
-    "GET /", v2::metadata::root, "200 Object", "Check that the server answers";
+    "GET /", v2::metadata::root, "200 Object", "Check that the server responds";
     "POST /", v2::metadata::root, "200 Object", "Check that the server takes requests";
     "GET /brokers", v2::metadata::brokers, "200 BrokerIds", "List the brokers";
     "GET /topics", v2::metadata::topics, "200 Names", "List the topics";

@@ -69,7 +69,7 @@ impl User {
     pub(crate) async fn interruption(&self, sink: &web_api::Sink) -> ApiError {
         tokio::select! {
             biased;
-            () = self.login.ended() => Code::LoginEnded.because("the cluster no longer accepts this login"),
+            () = self.login.ended() => Code::LoginEnded.because("the cluster no longer accepts these credentials"),
             () = sink.stopping() => Code::Retriable.because("the server is stopping"),
         }
     }

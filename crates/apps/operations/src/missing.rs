@@ -49,7 +49,7 @@ pub async fn exists_for_writer(client: &NetworkClient, name: &str) -> Result<boo
         // Brokers do not tell a user without any right on a topic whether the topic exists.
         Some(ErrorCode::TopicAuthorizationFailed) => {
             Err(Failure::from(error.with_missing_operation("WRITE"))
-                .with("if the topic does not exist yet, the right CREATE is needed, too"))
+                .with("if the topic does not exist yet, the CREATE permission is needed, too"))
         }
         _ => Err(error.into()),
     }

@@ -99,7 +99,7 @@ fn reason(error: ClientError) -> String {
         }
         ClientError::Unreachable { reason, .. } | ClientError::Disconnected { reason, .. } => reason,
         ClientError::Timeout { after, .. } => {
-            format!("it accepts connections, and does not answer within {} s", after.as_secs())
+            format!("it accepts connections, but does not respond within {} s", after.as_secs())
         }
         error => error.to_string(),
     }

@@ -83,7 +83,7 @@ pub async fn on_cluster(admin: &Admin, right: Right) -> Result<(), ClientError> 
     if allowed == Some(0) && !is_alter_denied(admin).await {
         allowed = None;
     }
-    right.check(allowed, "the change would be refused".to_owned(), ErrorCode::ClusterAuthorizationFailed)
+    right.check(allowed, "the change would be rejected".to_owned(), ErrorCode::ClusterAuthorizationFailed)
 }
 
 /// Fails unless the brokers confirm the right on the cluster. This is for a `subject` that no broker guards afterwards.

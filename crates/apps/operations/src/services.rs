@@ -195,7 +195,7 @@ fn decide(
         return Err(Failure::usage(code, reason).with(format!("{option} URL names the right one")));
     }
     Ok(Choice::Guess(match (first, own) {
-        (None, _) => absent.map(|absent| format!("nothing answers at the usual port of {title}{absent}")),
+        (None, _) => absent.map(|absent| format!("nothing responds at the usual port of {title}{absent}")),
         (Some((AtGuess::OfCluster(_), _)), Some(_)) => None,
         (Some((_, url)), Some(_)) => Some(format!(
             "{url} is only a guess for {title}, and does not say which cluster it serves; {option} URL names it"

@@ -102,7 +102,7 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
     };
     let settings = Arc::new(settings);
     let (published, loading) =
-        watch::channel(Loading::Waiting("the brokers have not answered yet".to_owned()));
+        watch::channel(Loading::Waiting("the brokers have not responded yet".to_owned()));
     let (leave, left) = oneshot::channel();
     let (leadership, leading) =
         Leadership::new(settings.clone(), http.clone(), client.clone(), identity, loading.clone(), left);

@@ -86,8 +86,8 @@ impl Rights {
         // Brokers tell no rights to a user without Describe, which the other operations imply.
         let also = if operation == AclOperation::AlterConfigs { " or Describe" } else { "" };
         Err(Error::Denied(match types::topic_of_subject(subject.name()) {
-            CLUSTER => format!("the right {operation:?}{also} on the cluster"),
-            topic => format!("the right {operation:?}{also} on the topic '{topic}'"),
+            CLUSTER => format!("the permission {operation:?}{also} on the cluster"),
+            topic => format!("the permission {operation:?}{also} on the topic '{topic}'"),
         }))
     }
 

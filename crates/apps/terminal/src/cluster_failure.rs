@@ -26,7 +26,7 @@ impl From<ClientError> for Failure {
 pub fn failure(error: &ClientError) -> Failure {
     match error {
         _ if error.is_login_refused() => {
-            let text = format!("{error}; the login is in the file of --command-config");
+            let text = format!("{error}; the credentials are in the file of --command-config");
             Failure::new(FailureClass::Denied, ErrorCode::SaslAuthenticationFailed.name(), text)
         }
         // The broker is there, and one side does not accept the other. Kafka's clients count this as a failed authentication, too.

@@ -19,7 +19,7 @@ pub enum LogFormat {
     /// For people
     #[default]
     Text,
-    /// An object on each line, for programs
+    /// One JSON object per line
     Json,
 }
 

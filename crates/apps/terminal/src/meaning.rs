@@ -8,10 +8,10 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::None => "no error",
         ErrorCode::UnknownServerError => "the broker failed; its log says why",
         ErrorCode::OffsetOutOfRange => {
-            "the partition does not reach that far: its log begins later or ends before"
+            "the partition does not reach that far: its log starts later or ends earlier"
         }
         ErrorCode::CorruptMessage => {
-            "the records were damaged on their way or on the disk: their checksum is wrong"
+            "the records were corrupted in transit or on disk: their checksum is wrong"
         }
         ErrorCode::UnknownTopicOrPartition => "the topic or partition does not exist",
         ErrorCode::InvalidFetchSize => "the consumer asked for a negative number of bytes",
@@ -27,9 +27,9 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::OffsetMetadataTooLarge => {
             "the text that was committed with the offset is longer than offset.metadata.max.bytes"
         }
-        ErrorCode::NetworkException => "the broker closed the connection before it answered",
-        ErrorCode::CoordinatorLoadInProgress => "the coordinator is reading its log; try again",
-        ErrorCode::CoordinatorNotAvailable => "no broker coordinates it now; try again",
+        ErrorCode::NetworkException => "the broker closed the connection before it responded",
+        ErrorCode::CoordinatorLoadInProgress => "the coordinator is reading its log; retry",
+        ErrorCode::CoordinatorNotAvailable => "no broker coordinates it now; retry",
         ErrorCode::NotCoordinator => "another broker is the coordinator now",
         ErrorCode::InvalidTopicException => {
             "a name has up to 249 letters, digits, dots, hyphens and underscores; internal topics take no records"
@@ -51,7 +51,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::InvalidSessionTimeout => {
             "the session timeout is outside group.min.session.timeout.ms and group.max.session.timeout.ms of the broker"
         }
-        ErrorCode::RebalanceInProgress => "the group is rebalancing; try again",
+        ErrorCode::RebalanceInProgress => "the group is rebalancing; retry",
         ErrorCode::InvalidCommitOffsetSize => "the offsets are too large for one record of the coordinator",
         ErrorCode::TopicAuthorizationFailed => "this principal may not do that with the topic",
         ErrorCode::GroupAuthorizationFailed => "this principal may not do that with the group",
@@ -90,7 +90,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
             "the transaction timeout is longer than transaction.max.timeout.ms of the broker"
         }
         ErrorCode::ConcurrentTransactions => {
-            "the previous transaction of this transactional id is still being completed; try again"
+            "the previous transaction of this transactional id is still being completed; retry"
         }
         ErrorCode::TransactionCoordinatorFenced => {
             "the request is from a transaction coordinator that was replaced"
@@ -115,7 +115,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
             "only its owner and renewers may renew or expire the delegation token"
         }
         ErrorCode::DelegationTokenRequestNotAllowed => {
-            "requests about delegation tokens need a login or a client certificate, and a login with a token does not count"
+            "requests about delegation tokens need SASL authentication or a client certificate, and token authentication does not count"
         }
         ErrorCode::DelegationTokenAuthorizationFailed => {
             "this user does not have the right CREATE_TOKENS on the owner of the delegation token"
@@ -134,12 +134,12 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         }
         ErrorCode::FencedLeaderEpoch => "the client knows an older leader of the partition",
         ErrorCode::UnknownLeaderEpoch => {
-            "the broker does not know the newest leader of the partition yet; try again"
+            "the broker does not know the newest leader of the partition yet; retry"
         }
         ErrorCode::UnsupportedCompressionType => "the request's version does not have this codec",
         ErrorCode::StaleBrokerEpoch => "the request is from an earlier start of the broker",
         ErrorCode::OffsetNotAvailable => {
-            "the new leader does not know yet how far the partition is committed; try again"
+            "the new leader does not know yet how far the partition is committed; retry"
         }
         ErrorCode::MemberIdRequired => "the member has to join again with the id that it was given",
         ErrorCode::PreferredLeaderNotAvailable => "the preferred leader is not in sync, or not in service",
@@ -151,9 +151,9 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::GroupSubscribedToTopic => "the group reads the topic; stop its members first",
         ErrorCode::InvalidRecord => "the topic does not accept this record; a compacted topic requires a key",
         ErrorCode::UnstableOffsetCommit => {
-            "an open transaction has offsets of the group; try again when it has ended"
+            "an open transaction has offsets of the group; retry when it has ended"
         }
-        ErrorCode::ThrottlingQuotaExceeded => "a quota of the cluster is used up for now; try again later",
+        ErrorCode::ThrottlingQuotaExceeded => "a quota of the cluster is used up for now; retry later",
         ErrorCode::ProducerFenced => "another producer has taken over the transactional id",
         ErrorCode::ResourceNotFound => "the resource does not exist",
         ErrorCode::DuplicateResource => "the request names something twice",
@@ -190,7 +190,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
             "the coordinator does not have this assignor, or the members have none in common"
         }
         ErrorCode::StaleMemberEpoch => {
-            "the member does not know its newest assignment yet; it tries again after its next heartbeat"
+            "the member does not know its newest assignment yet; it retries after its next heartbeat"
         }
         ErrorCode::MismatchedEndpointType => {
             "this is the address of a controller, and the request is for brokers, or the other way round"
@@ -213,11 +213,11 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::DuplicateVoter => "the node is a voter already",
         ErrorCode::VoterNotFound => "the voter does not exist",
         ErrorCode::InvalidRegularExpression => "the pattern is not a valid regular expression of RE2/J",
-        ErrorCode::RebootstrapRequired => "the client has to begin again with its bootstrap servers",
+        ErrorCode::RebootstrapRequired => "the client has to start over with its bootstrap servers",
         ErrorCode::StreamsInvalidTopology => "the application's topology is not valid",
         ErrorCode::StreamsInvalidTopologyEpoch => "the topology's epoch is not valid",
         ErrorCode::StreamsTopologyFenced => "another instance of the application has a newer topology",
-        ErrorCode::ShareSessionLimitReached => "the broker has as many share sessions as it keeps; try again",
+        ErrorCode::ShareSessionLimitReached => "the broker has as many share sessions as it keeps; retry",
         ErrorCode::GroupDeletionFailed => "the group could not be deleted completely",
         ErrorCode::StreamsTopologyDescriptionUpdateFailed => {
             "the description of the topology could not be stored"

@@ -99,7 +99,7 @@ function updates() {
       if (isPaused) return setTimeout(update, UPDATE_MS);
       if (response?.status === 401) return location.reload();
       const fresh = response && one("#content", parsed(await response.text().catch(() => "")));
-      label(fresh ? undefined : "No connection: this page is old");
+      label(fresh ? undefined : "No connection: this page is out of date");
       const [before, after] = [[...content.children], [...(fresh?.children ?? [])]];
       const isAlike = before.length === after.length && before.every((part, at) => part.tagName === after[at].tagName);
       if (isAlike) before.forEach((part, at) => isUsed(part) || part.isEqualNode(after[at]) || part.replaceWith(after[at]));
@@ -125,7 +125,7 @@ function follow(results, address, running, listeners) {
     state.textContent = text;
   };
   button.addEventListener("click", () => end("Stopped."));
-  source.addEventListener("error", () => end("The connection has ended, or too many searches run. Load the page again."));
+  source.addEventListener("error", () => end("The connection has closed, or too many searches are running. Reload the page."));
   source.addEventListener("end", ({ data }) => {
     end("Ended.");
     bar.after(parsed(JSON.parse(data)));

@@ -129,7 +129,7 @@ fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'stat
     match request.method {
         _ if !console.address.is_own_host(host) => Err((
             StatusCode::MISDIRECTED_REQUEST,
-            "The console does not answer to this host name. Set milena.console.url, or --url, to its address.\n",
+            "The console does not accept this host name. Set milena.console.url, or --url, to its address.\n",
         )),
         Method::GET | Method::HEAD => Ok(()),
         _ if console.address.is_own_origin(origin, host) => Ok(()),
@@ -222,9 +222,9 @@ fn of_cluster(
         (Show::Page(show), None) => page_of(route, show, &visit).map(|page| frame.page(page)),
         (Show::Other(_, respond), None) => respond(&visit),
         (Show::Change, _) if visit.console.is_read_only => {
-            audited.rule(&"the console only reads");
+            audited.rule(&"the console is read-only");
             let code = ErrorCode::PolicyViolation.name();
-            Err(Failure::new(FailureClass::Denied, code, "this console only reads"))
+            Err(Failure::new(FailureClass::Denied, code, "this console is read-only"))
         }
         (Show::Change, form) => change::answer(&frame, &visit, form, audited),
         (_, Some(_)) => Ok(wrong_method(path)),

@@ -23,7 +23,7 @@ pub(crate) fn describe(console: &Console) -> Response {
     let login = [("cluster", "Its name."), ("user", "A user of the cluster."), ("password", "The password.")];
     let login = login.map(|(name, meaning)| (name, json!({"type": "string", "description": meaning})));
     let mut log_in =
-        posting("Begins a session, whose cookie is in the answer", Vec::new(), login.into(), Vec::new());
+        posting("Starts a session, and returns its cookie", Vec::new(), login.into(), Vec::new());
     log_in["post"]["security"] = json!([]);
     paths.insert("/login".to_owned(), log_in);
     paths.extend(ROUTES.iter().filter_map(reading));

@@ -45,17 +45,18 @@ const fn page(
     Route { path, summary, parameters, show: Show::Page(show) }
 }
 
-const FIND: (&str, &str) = ("find", "Only names that contain this text, or match a /pattern/, in any case.");
+const FIND: (&str, &str) =
+    ("find", "Only names that contain this string, or match a /pattern/, ignoring case.");
 const GROUP: (&str, &str) = ("name", "The group.");
 const CATEGORY: (&str, &str) = ("category", "Only the settings of this category.");
 
 const SEARCH: &[(&str, &str)] = &[
-    ("text", "Key, value or a header contains this text, in any case, also with the escapes of JSON."),
-    ("key", "The key is this text."),
+    ("text", "Key, value or a header contains this string, ignoring case, also if it is JSON-escaped."),
+    ("key", "The key is this string."),
     ("header", "There is a header NAME, or NAME=VALUE."),
-    ("expression", "This expression in CEL is true."),
+    ("expression", "This CEL expression is true."),
     ("partition", "Only these partitions, separated by commas."),
-    ("offset", "Begin at this offset."),
+    ("offset", "Start at this offset."),
     ("from", "Not before this time, such as 2026-11-21T15:00:00Z."),
     ("until", "Before this time."),
     ("order", "newest or oldest first; the default is oldest with offset or from, and otherwise newest."),
@@ -75,7 +76,7 @@ const SEARCH: &[(&str, &str)] = &[
 const UNCOMMITTED: (&str, &str) = ("uncommitted", "With any value: include open and aborted transactions.");
 
 const MAY: &[(&str, &str)] = &[
-    ("find", "Only ACLs whose principal or name contains this text, in any case."),
+    ("find", "Only ACLs whose principal or name contains this string, ignoring case."),
     ("user", "Ask whether this user may do something."),
     ("operation", "What, such as read or write."),
     ("resource", "With what: topic, group, transactional-id, user, delegation-token or cluster."),
@@ -90,7 +91,7 @@ const AUDIT: &[(&str, &str)] = &[
     ("kind", "Only these kinds, such as admin,login."),
     ("since", "Not before this time, such as 2026-11-21T15:00:00Z, or 2h ago as 2h."),
     ("until", "Before this time."),
-    ("refused", "With any value: only refusals."),
+    ("refused", "With any value: only denied requests."),
 ];
 
 const EVENTS: &str = "text/event-stream";
@@ -144,7 +145,7 @@ const SUBJECT: &[(&str, &str)] = &[
 /// The pages of a cluster that has a schema registry.
 #[rustfmt::skip]
 pub(crate) const SCHEMA_ROUTES: &[Route] = &[
-    page("/subjects", "The subjects of the schema registry", &[FIND, ("deleted", "With any value: also what is deleted, but not permanently.")], subjects::list),
+    page("/subjects", "The subjects of the schema registry", &[FIND, ("deleted", "With any value: also soft-deleted items.")], subjects::list),
     page("/subject", "The versions of a subject, one of its schemas, and what has changed in it", SUBJECT, subject::show),
     page("/schemas/{id}", "The schema with an id", &[("subject", "The subject in whose context the id is meant.")], subject::by_id),
     page("/topics/{topic}/schemas", "The subjects of a topic, and the latest schemas of its keys and values", &[], subjects::of_topic),
@@ -161,8 +162,8 @@ pub(crate) const CONNECTOR_ROUTES: &[Route] = &[
     page("/connector/settings", "The settings of a connector, without secrets", &[CONNECTOR, CONNECT], connector::settings),
     page("/connector/offsets", "The offsets of a connector", &[CONNECTOR, CONNECT], connector::offsets),
     page("/connector/dead-letters", "The dead letters of a sink that wait", &[CONNECTOR, CONNECT, ("all", "With any value: also those that were sent back.")], connector::dead_letters),
-    page("/connector-plugins", "The plug-ins of the workers", &[FIND, ("all", "With any value: also transforms, predicates and converters.")], connectors::plugins),
-    page("/connector-plugin", "The settings that a plug-in defines", &[("name", "The class."), CONNECT, FIND], connectors::plugin),
+    page("/connector-plugins", "The plugins of the workers", &[FIND, ("all", "With any value: also transforms, predicates and converters.")], connectors::plugins),
+    page("/connector-plugin", "The settings that a plugin defines", &[("name", "The class."), CONNECT, FIND], connectors::plugin),
 ];
 
 const BUS: (&str, &str) = ("bus", "The bus.");
@@ -176,8 +177,8 @@ pub(crate) const BUS_ROUTES: &[Route] = &[
     page("/bus", "The rules of a bus, and what holds its events back", &[BUS, CONNECT, FIND], bus::rules),
     page("/bus/targets", "The targets of all rules with state, lag and dead letters", &[BUS, CONNECT], bus::targets),
     page("/bus/dead-letters", "The oldest dead letters of a bus", &[BUS, CONNECT, FROM], bus_letters::of_bus),
-    page("/bus/sources", "The addresses at which a bus takes signed webhooks", &[BUS, CONNECT], bus::sources),
-    page("/bus/replays", "The replays of a bus, and what they lack", &[BUS, CONNECT], bus::replays),
+    page("/bus/sources", "The URLs at which a bus accepts signed webhooks", &[BUS, CONNECT], bus::sources),
+    page("/bus/replays", "The replays of a bus, and what they are missing", &[BUS, CONNECT], bus::replays),
     page("/rule", "A rule, its targets, and what they wait for", &[BUS, CONNECT, RULE], rule::show),
     page("/rule/events", "What a rule makes of the latest events", &[BUS, CONNECT, RULE], rule::events),
     page("/rule/dead-letters", "The oldest dead letters of a rule", &[BUS, CONNECT, RULE, FROM], bus_letters::of_rule),
@@ -186,7 +187,7 @@ pub(crate) const BUS_ROUTES: &[Route] = &[
 /// The pages of a cluster with a server for JMS.
 #[rustfmt::skip]
 pub(crate) const JMS_ROUTES: &[Route] = &[
-    page("/jms", "The queues, topics and subscriptions of JMS, with their backlogs", &[], jms::all),
+    page("/jms", "The JMS queues, topics and subscriptions, with their backlogs", &[], jms::all),
     page("/jms/destination", "The counts and the consumers of one, and why its messages wait", &[("name", "Its name in the list.")], jms::one),
 ];
 

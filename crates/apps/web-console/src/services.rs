@@ -79,7 +79,7 @@ impl ServiceDirectory {
         {
             tracing::warn!(
                 cluster = settings.name,
-                "the schema registry is asked without a login: to send it the passwords of users, use https:// and set \
+                "the schema registry is queried without credentials: to send it the passwords of users, use https:// and set \
                  basic.auth.credentials.source=SASL_INHERIT"
             );
         }

@@ -30,7 +30,7 @@ async fn a_changed_topology_continues_with_the_offsets_and_the_state() -> Outcom
     assert_eq!(
         report.to_string(),
         "app-latest-changelog: the changelog of the store \"latest\" does not exist\n  \
-         The store would begin empty. If it has a predecessor, give it that name.\n\
+         The store would start empty. If it has a predecessor, give it that name.\n\
          The group app can be migrated; nothing was changed. It keeps the offsets of 4 partitions."
     );
     let refused = changed.clone().run_to_end().in_time().await.unwrap_err();

@@ -50,7 +50,7 @@ async fn the_state_of_a_deleted_changelog_is_given_up_only_on_request() -> Outco
     fixture.create("app-counts-changelog", 2).await?;
     for instance in ["empty", "one"] {
         let error = fixture.connect(word_count(), instance)?.run_to_end().in_time().await.unwrap_err();
-        assert!(error.to_string().contains("app-counts-changelog was created again"), "{error}");
+        assert!(error.to_string().contains("app-counts-changelog was recreated"), "{error}");
     }
     fixture.connect(word_count(), "one")?.set("allow.recreated.topics", true).run_to_end().in_time().await?;
     count_to(&fixture, "one", 1).await?;

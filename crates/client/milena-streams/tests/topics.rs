@@ -137,7 +137,7 @@ async fn a_changelog_that_is_created_again_stops_a_running_instance() -> Outcome
     fixture.await_values(&instance, "1").await?;
     fixture.admin.delete_topics(&["app-counts-changelog".into()]).await?;
     let error = instance.stopped().in_time().await.unwrap_err();
-    assert!(error.to_string().contains("app-counts-changelog was created again"), "{error}");
+    assert!(error.to_string().contains("app-counts-changelog was recreated"), "{error}");
     Ok(())
 }
 

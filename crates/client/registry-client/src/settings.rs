@@ -135,7 +135,7 @@ impl Settings {
     /// If the settings have no login, or unless [`Self::is_confidential`].
     pub fn login_of_cluster(&self, settings: &[(&str, &str)]) -> Result<Login, RegistryError> {
         if !self.is_confidential() {
-            let reason = "the login of the cluster is not sent in clear text: use https://, or set basic.auth.user.info";
+            let reason = "the cluster's credentials are not sent in clear text: use https://, or set basic.auth.user.info";
             return Err(RegistryError::setting(Self::URL, &reason));
         }
         Login::of_cluster(&|key| value(settings, key))

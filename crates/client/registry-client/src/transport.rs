@@ -146,10 +146,10 @@ impl Call {
 fn answer(address: &HttpAddress, status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Outcome<Json> {
     let json = str::from_utf8(body).ok().and_then(|body| Json::parse(body, Comments::Refused).ok());
     if status.is_success() {
-        return json.ok_or_else(|| RegistryError::Malformed(format!("{address} does not answer with JSON")));
+        return json.ok_or_else(|| RegistryError::Malformed(format!("{address} does not respond with JSON")));
     }
     let json = json.unwrap_or(Json::Null);
-    let message = text(&json, "message").unwrap_or_else(|_| format!("{address} answers with {status}"));
+    let message = text(&json, "message").unwrap_or_else(|_| format!("{address} responds with {status}"));
     let code = number(&json, "error_code").unwrap_or(status.as_u16().into());
     Err(RegistryError::refused(status, headers, code, &message))
 }

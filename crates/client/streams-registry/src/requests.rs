@@ -82,7 +82,7 @@ impl<T: Send + 'static> Question<T> {
             Err(RecvTimeoutError::Disconnected) => "the request to the schema registry has panicked".into(),
             Err(RecvTimeoutError::Timeout) => {
                 self.attempt = Some(attempt);
-                known.clone().unwrap_or_else(|| "the schema registry has not answered yet".into())
+                known.clone().unwrap_or_else(|| "the schema registry has not responded yet".into())
             }
         };
         if known.as_ref() != Some(&problem) {

@@ -106,7 +106,7 @@ impl Shared {
     /// Blocks this thread for work that a clean stop needs.
     pub fn block_on<T>(&self, work: impl Future<Output = T>) -> Result<T, Fault> {
         self.block_until(Phase::Abandoning, work)
-            .ok_or_else(|| Fault::Transient("the cluster has not answered in time".into()))
+            .ok_or_else(|| Fault::Transient("the cluster has not responded in time".into()))
     }
 
     /// Pauses for a codec that has answered "wait". Returns `false` after `task.timeout.ms`.

@@ -132,7 +132,7 @@ pub enum StateError {
     #[error("{0}")]
     Storage(BoxError),
     /// Stored bytes or a changelog record do not have the format of their kind of store.
-    #[error("the state is damaged: {0}")]
+    #[error("the state is corrupt: {0}")]
     Corrupt(String),
     /// A codec has refused a key or a value.
     #[error("a codec of the store {store} failed: {cause}")]

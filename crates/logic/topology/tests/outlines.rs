@@ -69,7 +69,7 @@ fn each_change_has_its_consequence() -> Result<(), BoxError> {
         ("type", Review, false, "store counts: value was `i64`, and is `i32`"),
         ("earlier stream", Review, true, "restore it from its changelog"),
         ("setting", Review, true, "keeps its setting"),
-        ("store name", Loss, true, "store totals is added\n  It begins empty"),
+        ("store name", Loss, true, "store totals is added\n  It starts empty"),
         ("topic name", Loss, true, "drain it first"),
         ("partitions", Loss, true, "keys move away"),
         ("no changelog", Loss, true, "lost when a task moves"),

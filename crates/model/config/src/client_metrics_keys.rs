@@ -111,7 +111,7 @@ impl ClientMetricsKey {
                 key: MATCH.to_owned(),
                 value,
                 expected: format!(
-                    "name=pattern, with a pattern of Java and one of the names {}",
+                    "name=pattern, with a Java regular expression and one of the names {}",
                     TRAITS.join(", ")
                 ),
             })),

@@ -59,7 +59,7 @@ impl ConsoleUrl {
     /// # Errors
     /// Describes the expected form.
     pub fn parse(text: &str) -> Result<Self, &'static str> {
-        const EXPECTED: &str = "an address such as https://example.com/kafka, whose path does not begin with /api, \
+        const EXPECTED: &str = "an address such as https://example.com/kafka, whose path does not start with /api, \
                                 /assets, /clusters, /login or /logout";
         let (uses_tls, default_port, rest) = match text.split_once("://") {
             Some(("https", rest)) => (true, ":443", rest),

@@ -133,7 +133,7 @@ const KEYS: &[GroupKey] = &[
         "The number of additional members that have a copy of each task's state."),
     internal(group_key("streams.num.warmup.replicas", Int, "2", AtLeast(0), Some("group.streams.num.warmup.replicas"),
         (None, Some("group.streams.max.warmup.replicas")),
-        "The number of tasks whose state other members of a streams group may copy at the same time, to take them over. It applies only if it is set: otherwise tasks move at once.")),
+        "The number of tasks whose state other members of a streams group may copy at the same time, to take them over. It applies only if it is set: otherwise tasks move immediately.")),
     group_key("streams.rack.aware.assignment.tags", List, "", Unique, Some("group.streams.rack.aware.assignment.tags"), (None, None),
         "The tags of clients in which the members with copies of a task's state should differ."),
     group_key("streams.session.timeout.ms", Int, "45000", AtLeast(1), Some("group.streams.session.timeout.ms"),
@@ -171,7 +171,7 @@ impl GroupKey {
                 "latest, earliest or by_duration:<ISO 8601 duration>, such as by_duration:PT1H"
             }
             ("errors.deadletterqueue.topic.name", Value::Text(topic)) if topic.starts_with("__") => {
-                "a name that does not begin with __"
+                "a name that does not start with __"
             }
             _ => return Ok(value),
         };

@@ -48,7 +48,7 @@ const fn rule(
 }
 
 const LOST: &str = "records that the brokers still need would be deleted";
-const REFUSED: &str = "the brokers' own records could be refused";
+const REFUSED: &str = "the brokers' own records could be rejected";
 
 #[rustfmt::skip]
 const RULES: &[InternalRule] = &[

@@ -138,14 +138,14 @@ fn what_must_not_be_ignored_stops_the_start_by_name() {
         let served = "which this version does not support: remove the key";
         check_refusal(&format!("{key}={value}"), &format!("{key}={value} needs {what}, {served}"));
     };
-    refusal("ssl.engine.factory.class", "org.example.Factory", "a plug-in class");
-    refusal("ssl.provider", "BCJSSE", "a plug-in class");
-    refusal("metric.reporters", "org.example.Reporter", "a plug-in class");
-    refusal("listener.name.plaintext.principal.builder.class", "org.example.Builder", "a plug-in class");
-    refusal("create.topic.policy.class.name", "org.example.Policy", "a plug-in class");
-    refusal("principal.builder.class", "org.example.Builder", "a plug-in class");
-    refusal("config.providers", "file", "a plug-in class");
-    refusal("group.consumer.assignors", "org.example.Assignor", "a plug-in class");
+    refusal("ssl.engine.factory.class", "org.example.Factory", "a plugin class");
+    refusal("ssl.provider", "BCJSSE", "a plugin class");
+    refusal("metric.reporters", "org.example.Reporter", "a plugin class");
+    refusal("listener.name.plaintext.principal.builder.class", "org.example.Builder", "a plugin class");
+    refusal("create.topic.policy.class.name", "org.example.Policy", "a plugin class");
+    refusal("principal.builder.class", "org.example.Builder", "a plugin class");
+    refusal("config.providers", "file", "a plugin class");
+    refusal("group.consumer.assignors", "org.example.Assignor", "a plugin class");
     // The advice leads to an authorizer, not to a node that is open to everybody.
     for setting in [
         "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",

@@ -271,7 +271,7 @@ impl NodeKey {
         }
         match self.support {
             Support::Refused(what) => Some(what),
-            Support::Only(classes) => (!classes.contains(&text)).then_some("a plug-in class"),
+            Support::Only(classes) => (!classes.contains(&text)).then_some("a plugin class"),
             Support::Implemented | Support::NoEffect(_) | Support::NotYet(_) => None,
         }
     }

@@ -95,7 +95,7 @@ impl NodeValues {
         for (key, known) in ASSIGNORS {
             let names = self.list(key);
             if let Some(plug_in) = names.iter().find(|name| !known.contains(&name.as_str())) {
-                return Err(refused(key, plug_in, "a plug-in class"));
+                return Err(refused(key, plug_in, "a plugin class"));
             }
         }
         Ok(())

@@ -16,11 +16,11 @@ const VALUE_STRATEGY: &str = "confluent.value.subject.name.strategy";
 #[rustfmt::skip]
 pub(crate) const KEYS: &[TopicKey] = &[
     topic_key(SchemaValidation::OF_KEYS, Boolean, Some("false"), Any, &[],
-        "Whether brokers refuse records whose key lacks the id of a registered schema. Apache Kafka does not have this setting.").internal(),
+        "Whether brokers reject records whose key lacks the id of a registered schema. Apache Kafka does not have this setting.").internal(),
     topic_key(KEY_STRATEGY, Text, Some(TOPIC_NAME), STRATEGIES, &[],
         "Which subjects have the schemas that confluent.key.schema.validation accepts. Apache Kafka does not have this setting.").internal(),
     topic_key(SchemaValidation::OF_VALUES, Boolean, Some("false"), Any, &[],
-        "Whether brokers refuse records whose value lacks the id of a registered schema. Apache Kafka does not have this setting.").internal(),
+        "Whether brokers reject records whose value lacks the id of a registered schema. Apache Kafka does not have this setting.").internal(),
     topic_key(VALUE_STRATEGY, Text, Some(TOPIC_NAME), STRATEGIES, &[],
         "Which subjects have the schemas that confluent.value.schema.validation accepts. Apache Kafka does not have this setting.").internal(),
 ];

@@ -9,9 +9,9 @@ use crate::topic_key::{TopicKey, topic_key};
 #[rustfmt::skip]
 pub(crate) const KEYS: &[TopicKey] = &[
     topic_key(StorageMode::DISKLESS_KEY, Boolean, Some("false"), Any, &[],
-        "Whether brokers put new batches into remote storage at once, and replicate only pointers. After a change to false, the cluster removes the setting when no disk has a pointer. Apache Kafka does not have this setting.").internal(),
+        "Whether brokers put new batches into remote storage immediately, and replicate only pointers. After a change to false, the cluster removes the setting when no disk has a pointer. Apache Kafka does not have this setting.").internal(),
     topic_key(StorageMode::SKIP_LOST_KEY, Long, Some("-1"), AtLeast(-1), &[],
-        "The generation up to which records are given up if remote storage has lost or damaged their shared object. Consumers then skip their offsets. Apache Kafka does not have this setting.").internal(),
+        "The generation up to which records are discarded if remote storage has lost or corrupted their shared object. Consumers then skip their offsets. Apache Kafka does not have this setting.").internal(),
     topic_key(StorageMode::RECALL_KEY, Boolean, Some("false"), Any, &[],
         "Whether the replicas download all records from remote storage. The cluster then switches remote storage off for the topic, deletes its objects, and removes the setting. Apache Kafka does not have this setting.").internal(),
 ];

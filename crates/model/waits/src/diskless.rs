@@ -68,12 +68,12 @@ impl BatchStage {
             Self::Put => (
                 "partition.diskless-put",
                 "batches wait for their upload",
-                "the answer of remote storage, or 5 s without one",
+                "the response from remote storage, or 5 s without one",
             ),
             Self::Leader => (
                 "partition.diskless-leader",
                 "batches wait for their append at the leader",
-                "the upload of earlier batches, and the leader's answer",
+                "the upload of earlier batches, and the leader's response",
             ),
         };
         Explanation::of(code, cause, evidence, freed_by)
@@ -83,7 +83,7 @@ impl BatchStage {
 impl From<&DisklessWait> for Explanation {
     fn from(wait: &DisklessWait) -> Self {
         const TRIES_AGAIN: &str =
-            "the removal of this cause: the broker tries again; `milena storage check` tries the store";
+            "the removal of this cause: the broker retries; `milena storage check` tests object storage";
         const RETURN: &str = "the return of the replica, or its replacement: `milena node drain`";
         match wait {
             DisklessWait::Batches { stage, batches } => stage.explain(format!("{batches} batches")),

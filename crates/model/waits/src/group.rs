@@ -305,7 +305,7 @@ impl From<&GroupWait> for Explanation {
             GroupWait::NotCommitted { partition, replies } => explain(
                 "group.not-committed",
                 "the last records of the coordinator are not committed yet",
-                vec![format!("waiting answers to groups in {partition}: {replies}")],
+                vec![format!("pending responses to groups in {partition}: {replies}")],
                 &format!("their commit in {partition} (`milena why partition {partition}`)"),
                 None,
             ),

@@ -21,22 +21,22 @@ impl Report {
         let (code, cause, role) = match needed {
             Needed::Leader => (
                 "partition.leader-not-reached",
-                "the leader of the partition does not answer: no client can write or read there",
+                "the leader of the partition does not respond: no client can write or read there",
                 "leader",
             ),
             Needed::GroupCoordinator => (
                 "group.coordinator-not-reached",
-                "the coordinator of the group does not answer: members cannot join or commit",
+                "the coordinator of the group does not respond: members cannot join or commit",
                 "coordinator",
             ),
             Needed::TransactionCoordinator => (
                 "transaction.coordinator-not-reached",
-                "the coordinator of the transactional id does not answer: no transaction can begin or end",
+                "the coordinator of the transactional id does not respond: no transaction can begin or end",
                 "coordinator",
             ),
         };
         let freed_by = format!(
-            "the start of node {node}, or another {role}, which the controller chooses when the node has not answered for \
+            "the start of node {node}, or another {role}, which the controller chooses when the node has not responded for \
              broker.session.timeout.ms"
         );
         let mut report = Self::default();

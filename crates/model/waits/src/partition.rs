@@ -262,13 +262,13 @@ impl From<&PartitionWait> for Explanation {
                 "partition.log-not-opened-yet",
                 "the leader cannot open the log: it lacks space on its disk, or a file descriptor, or the remote storage of the topic",
                 reason.clone(),
-                &format!("the removal of this cause: node {node} tries again every second"),
+                &format!("the removal of this cause: node {node} retries every second"),
             ),
             PartitionWait::LogNotMade { node, reason } => Self::of(
                 "partition.log-not-made",
                 "the leader could not create the log",
                 reason.clone(),
-                &format!("a disk that accepts the log: node {node} tries again every second"),
+                &format!("a disk that accepts the log: node {node} retries every second"),
             ),
             PartitionWait::LogFailed { node } => Self::of(
                 "partition.log-failed",
@@ -362,14 +362,12 @@ impl From<&PartitionWait> for Explanation {
             PartitionWait::NotCleaned { first_dirty } => Self::of(
                 "partition.not-cleaned",
                 "the log cannot be compacted",
-                format!(
-                    "compaction has failed, and is not tried again; compacted up to offset {first_dirty}"
-                ),
+                format!("compaction has failed, and is not retried; compacted up to offset {first_dirty}"),
                 "a restart of the node; its own log shows the error",
             ),
             PartitionWait::Mirror { link, state, cause } => Self::of(
                 "partition.mirror",
-                "producers are refused, because the topic is a mirror of another cluster",
+                "producers are rejected, because the topic is a mirror of another cluster",
                 format!(
                     "its state in the link {link} is {state}{}{cause}",
                     if cause.is_empty() { "" } else { ": " }

@@ -89,7 +89,7 @@ impl From<&QueueWait> for Explanation {
                 "group.share-state-is-behind",
                 "deliveries wait for the share coordinator",
                 "its state is not read or not written yet".to_owned(),
-                "an answer from the leader of its partition of __share_group_state",
+                "a response from the leader of its partition of __share_group_state",
             ),
             QueueWait::LettersNotWritten { offset } => Self::of(
                 "group.dead-letters-not-written",

@@ -80,7 +80,7 @@ impl UnfitTopics {
             TopicsFault::InternalMissing => (
                 "group.internal-topics-are-missing",
                 "internal topics of the application do not exist yet",
-                "their creation, which the coordinator tries with the rights of the members",
+                "their creation, which the coordinator tries with the permissions of the members",
             ),
         };
         let line = |(topic, remark): &(TopicName, String)| {

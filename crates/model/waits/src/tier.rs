@@ -124,7 +124,7 @@ impl From<&TierWait> for Explanation {
                         ("partition.tier-sweep-fails", "the objects in remote storage cannot be listed")
                     }
                 };
-                let freed_by = "the removal of this cause: the leader tries again; `milena storage check` tries the store";
+                let freed_by = "the removal of this cause: the leader retries; `milena storage check` tests object storage";
                 Self::of(code, cause, format!("for {since_ms} ms: {reason}"), freed_by)
             }
             TierWait::NotCopied { segments, bytes, is_held_back } => Self::of(
@@ -152,7 +152,7 @@ impl From<&TierWait> for Explanation {
                 "partition.tier-objects-missing",
                 "remote storage has lost records: consumers get errors for them",
                 format!(
-                    "{segments} segments lack objects; has the bucket a rule that deletes them, or has key.prefix changed?"
+                    "{segments} segments lack objects; does the bucket have a rule that deletes them, or has key.prefix changed?"
                 ),
                 "the objects, from a backup; or `milena partition delete-records` up to their end",
             ),
@@ -166,19 +166,19 @@ impl From<&TierWait> for Explanation {
             ),
             TierWait::NotOwner { reason } => Self::of(
                 "partition.tier-not-owned",
-                "producers are refused, because this cluster does not own its objects in remote storage",
+                "producers are rejected, because this cluster does not own its objects in remote storage",
                 reason.clone(),
                 "the move of the clients to the owner, or `milena backup --take-over`",
             ),
             TierWait::NotCompared => Self::of(
                 "partition.tier-not-compared",
                 "clients wait until the leader has compared its disks with remote storage",
-                "the store may have more records, or another owner".to_owned(),
-                "the store's answer; if a log has lost records, `milena doctor` says what it waits for",
+                "object storage may have more records, or another owner".to_owned(),
+                "a response from object storage; if a log has lost records, `milena doctor` says what it waits for",
             ),
             TierWait::NotRestored => Self::of(
                 "partition.tier-not-restored",
-                "clients are refused, because the restore of the topic has not finished",
+                "clients are rejected, because the restore of the topic has not finished",
                 "the topic has the setting milena.restore.id".to_owned(),
                 "the end of `milena restore`; if that has failed, run it again, or delete the topic",
             ),

@@ -64,7 +64,7 @@ impl From<&TransactionWait> for Explanation {
             TransactionWait::NotCommitted { partition, replies } => Self::of(
                 "transaction.not-committed",
                 "the last records of the coordinator are not committed yet",
-                format!("waiting answers to transactional ids in {partition}: {replies}"),
+                format!("pending responses to transactional ids in {partition}: {replies}"),
                 &format!("their commit in {partition} (`milena why partition {partition}`)"),
             ),
             TransactionWait::Open { producer: (id, epoch), open_for_ms, partitions, left_ms } => {

@@ -158,7 +158,7 @@ fn refusal(of_request: i16, of_partitions: impl Iterator<Item = i16>) -> Result<
         None => Ok(()),
         Some(code) => {
             let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
-            Err(format!("the controller answers {error}"))
+            Err(format!("the controller responds with {error}"))
         }
     }
 }

@@ -86,7 +86,7 @@ impl ProducerIds {
                         first: ProducerId(block.producer_id_start),
                         length: block.producer_id_len,
                     }),
-                    error => Err(refused(format!("the controller refuses with {error}"))),
+                    error => Err(refused(format!("the controller rejects the request with {error}"))),
                 }
             })
         }))

@@ -41,7 +41,7 @@ struct Shared {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChannelError {
     /// No active controller was found in time, or the one that was found did not answer.
-    #[error("no controller answers{}", because(last))]
+    #[error("no controller responds{}", because(last))]
     NoController {
         /// The error of the last attempt; `None` if no controller was known, or none has answered.
         last: Option<CallError>,
@@ -62,7 +62,7 @@ pub enum ChannelError {
 
 fn because(last: &Option<CallError>) -> String {
     last.as_ref().map_or_else(
-        || ": none is known, or it does not answer in time".to_owned(),
+        || ": none is known, or it does not respond in time".to_owned(),
         |error| format!(": {error}"),
     )
 }
@@ -204,7 +204,7 @@ impl ControllerChannel {
             decided::<EnvelopeRequest>(self.call_at(&self.shared.of_clients, address, &packed).await)?;
         Some(answer.and_then(|answer| match (EnvelopeRequest::error(&answer), answer.response_data) {
             (ErrorCode::None, Some(response)) => Ok(response.into()),
-            (error, _) => Err(malformed(format!("the controller answered {error}"))),
+            (error, _) => Err(malformed(format!("the controller responded with {error}"))),
         }))
     }
 

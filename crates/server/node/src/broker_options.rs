@@ -76,7 +76,7 @@ pub(crate) fn remote_segments(
     }
     let settings = StoreSettings::read(&config.properties, &|name| std::env::var(name).ok())?;
     for key in &settings.unknown {
-        tracing::warn!(key, "this setting of the plug-in for tiered storage has no effect");
+        tracing::warn!(key, "this setting of the plugin for tiered storage has no effect");
     }
     let Environment { disk, blocking, clock, remote_store, .. } = environment;
     if let (Place::Directory(root), None) = (&settings.place, remote_store) {

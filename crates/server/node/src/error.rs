@@ -173,7 +173,7 @@ pub enum NodeError {
     },
     /// The store has not taken the last records of archived or diskless partitions that no other broker leads.
     #[error(
-        "the node has stopped cleanly, but the backup may lack the newest records of {first} (partitions in all: {partitions})"
+        "the node has stopped cleanly, but the backup may be missing the newest records of {first} (partitions in all: {partitions})"
     )]
     Unsaved {
         /// How many they are.
@@ -361,7 +361,7 @@ impl NodeError {
                 "ports below 1024 need a privilege; choose another: milena start --port 9092".to_owned()
             }
             Self::Listen(_) => {
-                "name an address of this machine in listeners; they are: ip -brief address".to_owned()
+                "name an address of this machine in listeners; to list them: ip -brief address".to_owned()
             }
             Self::DirectoryLocked { holder, .. } => {
                 format!("choose another directory: milena start --data-dir DIR{}", look_at(holder))
@@ -369,7 +369,7 @@ impl NodeError {
             Self::Format(FormatError::PartlyFormatted { fresh, .. }) => {
                 format!("mount the disk of {0}: findmnt --target {0}", fresh.display())
             }
-            Self::RemoteStorage(_) => "correct the setting, and try the store: milena storage check".to_owned(),
+            Self::RemoteStorage(_) => "correct the setting, and test object storage: milena storage check".to_owned(),
             Self::Survey(error) => error.help(),
             Self::DirectoriesLost(lost) => {
                 format!(
@@ -405,7 +405,7 @@ impl NodeError {
                 format!("ls -ld {}", existing(path).display())
             }
             Self::Metadata { refusal: MetadataRefusal::RemoteRecords(_), .. } => {
-                "nothing was changed; give the node the settings of its store, remote.log.storage.… and rsm.config.…, and try them: \
+                "nothing was changed; give the node its object storage settings, remote.log.storage.… and rsm.config.…, and test them: \
                  milena storage check"
                     .to_owned()
             }
@@ -424,7 +424,7 @@ impl NodeError {
                 "the log says above which file failed; look at the disk before the next start: df -h"
                     .to_owned()
             }
-            Self::Unsaved { .. } => "keep its disks, start it when the store works, and run: milena backup".to_owned(),
+            Self::Unsaved { .. } => "keep its disks, start it when object storage works, and run: milena backup".to_owned(),
             Self::EndedAtOnce => "nothing is lost: the next start recovers the logs".to_owned(),
             _ => "see what the log says: milena start --log-level debug".to_owned(),
         }

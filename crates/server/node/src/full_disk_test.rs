@@ -196,7 +196,7 @@ async fn who_waits_for_a_coordinator_is_told_that_its_log_waits_for_room() {
         assert_eq!(told.code, code);
         assert!(told.evidence[0].contains("space on its disk"), "{told}");
         assert!(told.evidence[1].contains(&format!("/data/{topic}-0")), "{told}");
-        assert!(told.freed_by.contains("tries again every second"), "{told}");
+        assert!(told.freed_by.contains("retries every second"), "{told}");
     }
 }
 

@@ -266,7 +266,7 @@ async fn a_broker_gives_up_a_lost_directory_while_its_controllers_run() {
     };
     network.cut();
     let refused = forget().await.expect_err("nobody can be told").to_string();
-    assert!(refused.contains("none of controller:9093 answers"), "{refused}");
+    assert!(refused.contains("none of controller:9093 responds"), "{refused}");
     network.connect(&controller);
     assert_eq!(forget().await.expect("it is told"), 1);
     let broker = start_broker_with(&brokers_disk, &network, &cluster_id, &settings).await;

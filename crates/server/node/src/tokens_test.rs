@@ -122,7 +122,7 @@ async fn brokers_replicate_with_tokens() {
     open(second.bootstrap(), "ann", "lion").await.expect("it has a token");
     let stranger = open(second.bootstrap(), "ann", "tiger").await.map(drop);
     let Err(CallError::NotAuthenticated { reason, .. }) = stranger else { panic!("{stranger:?}") };
-    assert!(reason.ends_with("/token: it answers with status 401"), "{reason}");
+    assert!(reason.ends_with("/token: it responds with status 401"), "{reason}");
 
     second.stop(Duration::ZERO).await.expect("it stops cleanly");
     first.stop(Duration::ZERO).await.expect("it stops cleanly");

@@ -328,7 +328,7 @@ async fn a_coordinator_whose_log_is_not_flushed_names_the_partition_that_holds_i
     let committing = node.broker().groups().call(GROUP, commit);
     let answer = why_group(&node).await;
     assert_eq!(codes(&answer), ["group.not-committed"]);
-    let expected = "waiting answers to groups in __consumer_offsets-0: 1";
+    let expected = "pending responses to groups in __consumer_offsets-0: 1";
     assert_eq!(answer.waits[0].evidence, [expected]);
     committing.reply().await.expect("the disk flushes");
     assert_eq!(codes(&why_group(&node).await), [""; 0]);

@@ -30,7 +30,7 @@ pub enum QuorumStateError {
     },
     /// Its content is not an election state. In a quorum of several voters it must not be ignored: this replica may
     /// have voted.
-    #[error("{path} is damaged: {reason}")]
+    #[error("{path} is corrupt: {reason}")]
     Malformed {
         /// The file.
         path: PathBuf,

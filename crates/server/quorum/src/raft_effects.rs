@@ -74,7 +74,7 @@ impl RaftDriver {
                         self.replica.handle_log_appended(now, end);
                     }
                     Err(AppendFailure::Received(error)) => {
-                        tracing::warn!(%error, "records of the metadata log arrived damaged; they are fetched again");
+                        tracing::warn!(%error, "records of the metadata log arrived corrupted; they are fetched again");
                         self.replica.handle_damaged_records(self.started_at.elapsed());
                     }
                     Err(AppendFailure::Log(error)) => return Err(error.into()),
@@ -114,7 +114,7 @@ impl RaftDriver {
                 self.replica.handle_snapshot_installed(now, id, &snapshot.control_records)?;
             }
             Err(MetadataLogError::Snapshot(error)) => {
-                tracing::warn!(%error, "a snapshot of the metadata arrived damaged; it is fetched again");
+                tracing::warn!(%error, "a snapshot of the metadata arrived corrupted; it is fetched again");
                 self.replica.handle_damaged_records(now);
             }
             Err(error) => return Err(error.into()),

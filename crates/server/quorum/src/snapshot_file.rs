@@ -43,7 +43,7 @@ pub enum SnapshotError {
         source: std::io::Error,
     },
     /// A batch is damaged.
-    #[error("{path} is damaged: {source}")]
+    #[error("{path} is corrupt: {source}")]
     Batch {
         /// The file.
         path: PathBuf,
@@ -51,7 +51,7 @@ pub enum SnapshotError {
         source: MetadataBatchError,
     },
     /// It does not begin with a header or end with a footer.
-    #[error("{path} is damaged: {reason}")]
+    #[error("{path} is corrupt: {reason}")]
     Incomplete {
         /// The file.
         path: PathBuf,
@@ -249,9 +249,9 @@ impl Snapshot {
                     size_bytes,
                     last_contained_timestamp_ms: header.last_contained_log_timestamp,
                 }),
-                _ => Err(SnapshotError::Incomplete { path, reason: "it does not begin with a header" }),
+                _ => Err(SnapshotError::Incomplete { path, reason: "it does not start with a header" }),
             },
-            _ => Err(SnapshotError::Incomplete { path, reason: "it does not begin with a header" }),
+            _ => Err(SnapshotError::Incomplete { path, reason: "it does not start with a header" }),
         }
     }
 
@@ -289,7 +289,7 @@ impl Snapshot {
                 }
             }
             if !has_header {
-                return Err(SnapshotError::Incomplete { path, reason: "it does not begin with a header" });
+                return Err(SnapshotError::Incomplete { path, reason: "it does not start with a header" });
             }
         }
         if !has_footer || !batches.rest().is_empty() {

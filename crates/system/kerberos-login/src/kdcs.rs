@@ -51,7 +51,7 @@ impl Kdcs {
         let kdcs = self.find(config, &realm).await?;
         let preferred = locked(&self.preferred).get(&realm).cloned();
         let first = kdcs.iter().position(|kdc| Some(kdc) == preferred.as_ref()).unwrap_or(0);
-        let mut told = format!("no KDC of {realm} answers over TCP");
+        let mut told = format!("no KDC of {realm} responds over TCP");
         for at in (first..kdcs.len()).chain(0..first) {
             let ((host, port), request) = (&kdcs[at], exchange.request(&fresh(&self.clock)?)?);
             let reply = self.ask(config, host, *port, KDC_LENGTH_BYTES, &request).await;

@@ -23,7 +23,7 @@ impl Location {
             };
         }
         HttpAddress::parse(url).map(Self::Http).map_err(|error| match error {
-            AddressError::Scheme => "it has to begin with https://, http:// or file:///".to_owned(),
+            AddressError::Scheme => "it has to start with https://, http:// or file:///".to_owned(),
             AddressError::User => format!("{error}: set the client id and its secret"),
             _ => error.to_string(),
         })

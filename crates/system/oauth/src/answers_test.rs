@@ -70,27 +70,27 @@ async fn hostile_answers_end_with_a_reason() {
     const HEAD: &str = "HTTP/1.1 200 OK\r\n\r\n";
     const CHUNKED: &str = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";
     for (act, expected) in [
-        (Act::Flood(HEAD, &[b'x'; 4096]), "its answer has more than 1048576 bytes"),
-        (Act::Flood(CHUNKED, b"5\r\nabcde\r\n"), "its answer has more than 1048576 bytes"),
-        (Act::Flood("HTTP/1.1 200 OK\r\n", b"x: y\r\n"), "its answer is not HTTP: "),
-        (Act::Send(b"SSH-2.0-OpenSSH_9.2\r\n".to_vec()), "its answer is not HTTP: "),
-        (Act::Send(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}".to_vec()), "its answer is not HTTP: "),
-        (Act::Send(Vec::new()), "its answer is not HTTP: "),
-        (answer("200 OK", "<html>tiger</html>"), "its answer is not JSON"),
-        (answer("200 OK", r#"{"token":"tiger"}"#), "its answer has no access_token"),
+        (Act::Flood(HEAD, &[b'x'; 4096]), "its response has more than 1048576 bytes"),
+        (Act::Flood(CHUNKED, b"5\r\nabcde\r\n"), "its response has more than 1048576 bytes"),
+        (Act::Flood("HTTP/1.1 200 OK\r\n", b"x: y\r\n"), "its response is not HTTP: "),
+        (Act::Send(b"SSH-2.0-OpenSSH_9.2\r\n".to_vec()), "its response is not HTTP: "),
+        (Act::Send(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}".to_vec()), "its response is not HTTP: "),
+        (Act::Send(Vec::new()), "its response is not HTTP: "),
+        (answer("200 OK", "<html>tiger</html>"), "its response is not JSON"),
+        (answer("200 OK", r#"{"token":"tiger"}"#), "its response has no access_token"),
         (
             answer("200 OK", r#"{"access_token":"tiger"}"#),
             "its token cannot be used: not a token: expected three parts",
         ),
-        (answer("204 No Content", ""), "it answers with status 204"),
+        (answer("204 No Content", ""), "it responds with status 204"),
         (
             answer(
                 "401 Unauthorized",
                 r#"{"error":"invalid_client","error_description":"who?","x":"tiger"}"#,
             ),
-            "it answers with status 401 (invalid_client: who?)",
+            "it responds with status 401 (invalid_client: who?)",
         ),
-        (answer("503 Service Unavailable", "tiger"), "it answers with status 503"),
+        (answer("503 Service Unavailable", "tiger"), "it responds with status 503"),
     ] {
         let service = Service::start(vec![act.clone()]).await;
         let told = tokens(&service.url, &Clock::System).token().await.expect_err("no token");
@@ -113,7 +113,7 @@ async fn single_bytes_do_not_prolong_an_answer() {
     let settings = Settings { get: &get, jaas: &jaas, proxy: &ProxySettings::default() };
     let tokens = Tokens::new(&settings, Clock::System, Entropy::from_seed(1), Blocking::Threads);
     let told = tokens.expect("the settings are right").token().await.expect_err("no token");
-    assert!(told.contains("there is no complete answer within 100 ms"), "{told}");
+    assert!(told.contains("there is no complete response within 100 ms"), "{told}");
 }
 
 #[tokio::test]

@@ -16,7 +16,7 @@ pub(crate) enum ServiceError {
     Request(#[from] RequestError),
     #[error("it redirects to another address (status {0}), which is not followed: set the final one")]
     Redirect(u16),
-    #[error("it answers with status {status}{reason}")]
+    #[error("it responds with status {status}{reason}")]
     Status { status: u16, reason: String },
 }
 

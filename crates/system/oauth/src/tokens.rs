@@ -147,9 +147,9 @@ impl Service {
 
 /// The token in an answer (RFC 6749). Some services only have `id_token`, which Kafka takes, too.
 fn token(answer: &[u8]) -> Result<Secret, String> {
-    let answer: Value = serde_json::from_slice(answer).map_err(|_| "its answer is not JSON".to_owned())?;
+    let answer: Value = serde_json::from_slice(answer).map_err(|_| "its response is not JSON".to_owned())?;
     let token = ["access_token", "id_token"].iter().find_map(|name| answer.get(name)?.as_str());
-    token.map(Secret::from).ok_or_else(|| "its answer has no access_token".to_owned())
+    token.map(Secret::from).ok_or_else(|| "its response has no access_token".to_owned())
 }
 
 impl Renewal {

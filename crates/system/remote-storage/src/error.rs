@@ -29,22 +29,22 @@ pub enum Cause {
     #[error("the credentials are not valid")]
     Credentials,
     /// The store has refused a signature because of its time.
-    #[error("the clocks of this machine and of the store differ too much")]
+    #[error("the clocks of this machine and of object storage differ too much")]
     Clock,
     /// The credentials lack this right, or the key of an encrypted parcel is missing.
     #[error("it is not allowed")]
     Denied,
     /// The store asks for fewer requests.
-    #[error("the store asks for fewer requests")]
+    #[error("object storage is throttling requests")]
     SlowDown,
     /// The store has no room, or a quota is used up.
-    #[error("the store is full")]
+    #[error("object storage is full")]
     Full,
     /// There is no connection, no complete answer in time, or an error of the server.
-    #[error("the store is not available")]
+    #[error("object storage is not available")]
     Away,
     /// An object has other content than was written, is cut short, or is frozen in an archive class.
-    #[error("an object is damaged")]
+    #[error("an object is corrupt")]
     Damaged,
     /// Anything else.
     #[error("the request has failed")]

@@ -57,7 +57,7 @@ impl Directory {
         }
         match fs::read(self.path.join("format")) {
             Ok(found) if found == format().as_bytes() => Ok(Content::Trusted),
-            Ok(found) if found.is_empty() => Ok(Content::Unusable("the last run left it damaged".into())),
+            Ok(found) if found.is_empty() => Ok(Content::Unusable("the last run left it corrupt".into())),
             Ok(_) => Ok(Content::Unusable("it has the format of another version".into())),
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error.into()),
             // Cleaners of the temporary directory delete the oldest files, and `format` is written only once.

@@ -107,7 +107,7 @@ impl Engine {
             && !self.is_damaged.swap(true, Ordering::Relaxed)
             && let Err(error) = self.directory.distrust()
         {
-            fault = Fault::Io(format!("it is damaged, and that cannot be noted ({error}); delete it"));
+            fault = Fault::Io(format!("it is corrupt, and that cannot be recorded ({error}); delete it"));
         }
         DirectoryError { path: self.directory.path.clone(), fault }.into()
     }

@@ -23,17 +23,19 @@ impl From<DirectoryError> for StateError {
 pub(crate) enum Fault {
     #[error("is in use by another instance; give each instance its own state.dir")]
     Locked,
-    #[error("has the folder `database` of another program; remove that folder, or choose another state.dir")]
+    #[error(
+        "has the folder `database` of another application; remove that folder, or choose another state.dir"
+    )]
     Foreign,
     #[error("belongs to another user; change its owner, or choose another state.dir")]
     OtherOwner,
     #[error("is on a full disk; free some space and start again, and the changelogs supply what is missing")]
     Full,
-    #[error("is damaged ({0}); the next start restores the state from the changelogs")]
+    #[error("is corrupt ({0}); the next start restores the state from the changelogs")]
     Damaged(String),
     /// fjall does not keep the error of its thread.
     #[error(
-        "could not be compacted, because the disk is full or a file is damaged; the next start restores the state from the changelogs"
+        "could not be compacted, because the disk is full or a file is corrupt; the next start restores the state from the changelogs"
     )]
     Background,
     #[error("cannot be used: {0}")]

@@ -65,7 +65,7 @@ fn damage_that_a_read_finds_is_an_error_and_the_next_start_is_empty() {
     bytes[middle] ^= 1;
     fs::write(table, bytes).unwrap();
     let error = content(&folder).unwrap_err().to_string();
-    assert!(error.contains("is damaged") && error.contains("from the changelogs"), "{error}");
+    assert!(error.contains("is corrupt") && error.contains("from the changelogs"), "{error}");
     assert_eq!(content(&folder).unwrap(), []);
 }
 

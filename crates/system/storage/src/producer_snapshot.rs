@@ -181,7 +181,7 @@ impl ProducerSnapshots {
                 Ok(content) => match decode(&content) {
                     Some(producers) => return Ok(Some((offset, producers))),
                     None => {
-                        tracing::warn!(path = %path.display(), "removing a damaged producer snapshot");
+                        tracing::warn!(path = %path.display(), "removing a corrupt producer snapshot");
                         self.remove(offset)?;
                     }
                 },

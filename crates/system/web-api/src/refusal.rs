@@ -13,14 +13,16 @@ pub enum Refusal {
     #[error("{0}")]
     Malformed(String),
     /// 401: the request has no credentials that can be read.
-    #[error("log in with the header Authorization: Basic for a user and a password, or Bearer for a token")]
+    #[error(
+        "authenticate with the header Authorization: Basic for a user and a password, or Bearer for a token"
+    )]
     LoginNeeded,
     /// 401, 429 or 503: the credentials give no login.
     #[error(transparent)]
     Login(#[from] LoginError),
     /// 403: the network could read credentials on this connection.
     #[error(
-        "logins from other machines need TLS, unless the server has milena.trusted.proxies or milena.cleartext.logins"
+        "authentication from other machines needs TLS, unless the server has milena.trusted.proxies or milena.cleartext.logins"
     )]
     CleartextLogin,
     /// 403: the request comes from a web page whose origin is not listed.
@@ -48,7 +50,7 @@ pub enum Refusal {
     #[error("the body of the request, or a line of it, has more than {0} bytes")]
     TooLarge(usize),
     /// 429, with what there is too much of, such as `streams`.
-    #[error("the server has too many {0}; try again later")]
+    #[error("the server has too many {0}; retry later")]
     Busy(&'static str),
     /// 500: the handler has panicked.
     #[error("the server has failed; its log tells why")]

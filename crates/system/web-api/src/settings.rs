@@ -138,7 +138,7 @@ fn limit_both_directions(settings: &mut Settings, text: &str) -> Result<(), &'st
 fn require_logins(settings: &mut Settings, method: &str) -> Result<(), &'static str> {
     match settings.has_logins || method.eq_ignore_ascii_case("none") {
         true => Ok(()),
-        false => Err("NONE (the cluster checks logins, which needs a listener with SASL)"),
+        false => Err("NONE (the cluster checks credentials, which needs a listener with SASL)"),
     }
 }
 

@@ -232,7 +232,7 @@ impl Connection {
             }
             Err(_) if self.simulation.is_disk_at_fault() => Err(Lost),
             Err(_) => {
-                let detail = format!("{}: no answer within {ANSWER_MAX:?}", self.who);
+                let detail = format!("{}: no response within {ANSWER_MAX:?}", self.who);
                 self.simulation.fail(Violation::new("answers_come", detail));
                 Err(Lost)
             }

@@ -60,7 +60,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} partitions on {{ $labels.instance }} refuse records"
-          description: "Fewer replicas are in sync than min.insync.replicas, so producers with acks=all are refused."
+          description: "Fewer replicas are in sync than min.insync.replicas, so producers with acks=all are rejected."
           action: milena explain UnderMinIsrPartitionCount
       - alert: UnderReplicatedPartitions
         expr: 'kafka_server_replicamanager_underreplicatedpartitions{job=~"milena.*"} > 0'
@@ -282,7 +282,7 @@ groups:
           severity: warning
         annotations:
           summary: "Events do not pass the rule {{ $labels.rule }} of the bus {{ $labels.bus }}"
-          description: "A webhook is down or paused, or the author of the rule has lost a right."
+          description: "A webhook is down or paused, or the author of the rule has lost a permission."
           action: milena explain BusTargetStopped
       - alert: BusDeadLetters
         expr: 'sum by (job, bus, rule) (milena_bus_dead_letters{job=~"milena.*"}) > 0'

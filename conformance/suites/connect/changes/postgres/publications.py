@@ -6,7 +6,7 @@ from harness.checks import case, equal, search
 from suites.connect.changes.postgres.corners import correct
 from suites.connect.changes.postgres.stage import Stage, filtered
 
-BLOCKED = "would refuse the application's updates and deletes in public."
+BLOCKED = "would reject the application's updates and deletes in public."
 
 
 def play(stage: Stage) -> None:
@@ -91,7 +91,7 @@ def sharing(stage: Stage) -> None:
         stage.sql("""begin; alter publication kept drop table kept; alter publication kept add table kept;
             alter publication kept set (publish = 'insert,update'); alter table kept replica identity nothing;
             create table kept_too (id int primary key); commit""")
-        for text in ("kept: changes may be missing", "lacks: delete", "refuses: public.kept", "values: public.kept", "kept_too"):
+        for text in ("kept: changes may be missing", "lacks: delete", "rejects: public.kept", "values: public.kept", "kept_too"):
             stage.await_notice("kept", text)
 
 

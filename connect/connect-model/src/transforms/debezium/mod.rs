@@ -49,7 +49,7 @@ pub enum NameAdjustment {
 impl NameAdjustment {
     /// The definition of such a setting.
     pub const fn key(name: &'static str) -> Key {
-        Key::string(name, "How characters that Avro refuses in names are replaced.")
+        Key::string(name, "How characters that Avro rejects in names are replaced.")
             .default("none")
             .one_of(&["none", "avro", "avro_unicode"])
     }

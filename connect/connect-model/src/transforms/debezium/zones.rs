@@ -14,7 +14,7 @@ use crate::transforms::{Created, keeping};
 use crate::{DataError, Value};
 
 pub(in crate::transforms) const KEYS: &[Key] = &[
-    Key::string("converted.timezone", "A name such as `Asia/Tokyo`, or an offset such as `+05:30`. Texts get this zone; numbers are taken as its local times.").required(),
+    Key::string("converted.timezone", "A name such as `Asia/Tokyo`, or an offset such as `+05:30`. Strings get this zone; numbers are taken as its local times.").required(),
     Key::list("include.list", "What is converted: `source:TABLE` or `topic:TOPIC`, each also with `:FIELD`; or `NAME:FIELD`."),
     Key::list("exclude.list", "What is not converted, in the same form."),
 ];

@@ -35,6 +35,6 @@ fn is_at(file: &File, path: &Path) -> io::Result<bool> {
 fn unusable(file: &str, error: impl Display) -> Fault {
     Fault::lasting(
         format!("{file}: {error}"),
-        "check the rights on the file and the space on its disk, then restart the task",
+        "check the permissions on the file and the space on its disk, then restart the task",
     )
 }

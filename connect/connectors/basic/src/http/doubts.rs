@@ -16,13 +16,13 @@ pub(super) const OUTDATED_LINK: &str = "a parameter of the URL has changed since
 pub(super) const FOREIGN_LINK: &str =
     "the next page is on another host, so its link is only used as a cursor";
 pub(super) const NO_CURSOR: &str =
-    "no answer has had one; if the service has further pages, correct http.next.page.json.pointer";
+    "no response has had one; if the service has further pages, correct http.next.page.json.pointer";
 pub(super) const LINK_AS_CURSOR: &str =
     "the cursor is a link, and brings no further page; to follow links, remove ${offset} from the URL";
 pub(super) const MESSAGE: &str =
-    "an answer that may be an error message was copied as an item, so a real one can be skipped";
+    "a response that may be an error message was copied as an item, so a real one can be skipped";
 pub(super) const ENVELOPE: &str =
-    "a whole answer counts as one item, although it contains an array; if that has the items, point to it";
+    "a whole response counts as one item, although it contains an array; if that has the items, point to it";
 pub(super) const IGNORED_OFFSET: &str =
     "a page has items before its offset; if the service ignores ${offset}, further pages are not copied";
 

@@ -30,7 +30,7 @@ impl Endpoint {
             .ok()
             .filter(|_| !origin.contains('$') && !sample.contains("${"));
         let expected = format!(
-            "must be a URL of HTTP without a login; its path and query may contain {}",
+            "must be an HTTP URL without credentials; its path and query may contain {}",
             placeholders.join(" and ")
         );
         let address = address.ok_or_else(|| Problems::of(key, expected))?;

@@ -5,16 +5,16 @@ macro_rules! with_endpoint_keys {
     ($($key:expr),* $(,)?) => {
         &[
             $($key,)*
-            Key::password("headers", "Further headers, such as `X-Tenant:shop|Authorization:Bearer abc`."),
+            Key::password("headers", "Additional headers, such as `X-Tenant:shop|Authorization:Bearer abc`."),
             Key::string("header.separator", "What stands between two headers.").default("|"),
-            Key::string("auth.type", "The kind of login.").one_of(&["NONE", "BASIC"]).default("NONE"),
+            Key::string("auth.type", "The authentication type.").one_of(&["NONE", "BASIC"]).default("NONE"),
             Key::string("connection.user", "The user for `BASIC`."),
             Key::password("connection.password", "The password for `BASIC`."),
             Key::int("http.connect.timeout.ms", "The time for a connection.").default("30000").range(1, 120_000),
-            Key::int("http.request.timeout.ms", "The time for a whole answer.").default("30000").range(1, 120_000),
+            Key::int("http.request.timeout.ms", "The timeout for a complete response.").default("30000").range(1, 120_000),
             Key::string("http.proxy.host", "A proxy for all requests. Without a value, the worker's variable `https_proxy` counts."),
             Key::int("http.proxy.port", "Its port.").default("0").range(0, 65_535),
-            Key::string("http.proxy.user", "The user for a Basic login at the proxy."),
+            Key::string("http.proxy.user", "The user for Basic authentication at the proxy."),
             Key::password("http.proxy.password", "The password of that user."),
             Key::string("https.ssl.", "Kafka's settings `ssl.*`. Without a trust store, the authorities of the machine count."),
         ]

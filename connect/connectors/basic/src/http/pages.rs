@@ -103,7 +103,7 @@ impl Pages {
         }
         let body = JsonFormat::default()
             .read(None, answer.body())
-            .map_err(|error| self.unexpected(&format!("the answer cannot be read: {error}")))?;
+            .map_err(|error| self.unexpected(&format!("the response cannot be read: {error}")))?;
         let items = self.items_in(&body)?;
         self.has_fitted = true;
         self.position.lists |= matches!(body, Value::Array(_));
@@ -159,12 +159,12 @@ impl Pages {
                     && self.is_paged()
                     && !self.can_be_item(body) =>
             {
-                Err(self.unexpected("the answer is no array, unlike earlier ones"))
+                Err(self.unexpected("the response is not an array, unlike earlier ones"))
             }
             Some(item) => Ok(std::slice::from_ref(item)),
             // JSON that is made from Protobuf leaves out empty arrays.
             None if matches!(body, Value::Map(members) if *members == Map::default()) => Ok(&[]),
-            None => Err(self.unexpected("the answer has nothing at http.response.data.json.pointer")),
+            None => Err(self.unexpected("the response has nothing at http.response.data.json.pointer")),
         }
     }
 
@@ -226,7 +226,7 @@ impl Pages {
 }
 
 fn misfit(cause: &str) -> Fault {
-    Fault::lasting(cause, "compare the URL and the pointers with an answer of the service")
+    Fault::lasting(cause, "compare the URL and the pointers with a response from the service")
 }
 
 #[cfg(test)]

@@ -24,9 +24,9 @@ use super::sink_keys::{KEYS, ON_ERROR};
 pub(crate) static CLASS: Class = Class {
     plugin: Plugin {
         class: "io.confluent.connect.http.HttpSinkConnector",
-        summary: "Sends values to an HTTP service, in order and at least once. Answers such as 408, 429 and 503, and refusals with \
-                  `Retry-After`, are tried again. Answers such as 400, 409 and 422 mean a bad record, and so do 404 and 410 if the URL \
-                  has `${key}`. A refused login, a redirect or a wrong method fails the task.",
+        summary: "Sends values to an HTTP service, in order and at least once. Responses such as 408, 429 and 503, and rejections \
+                  with `Retry-After`, are retried. Responses such as 400, 409 and 422 mean a bad record, and so do 404 and 410 if the URL \
+                  has `${key}`. Failed authentication, a redirect or a wrong method fails the task.",
         keys: KEYS,
         create: |settings| Ok(Box::new(HttpSink::read(settings)?)),
     },
@@ -184,7 +184,7 @@ impl HttpSink {
                 let place = place_of(origin);
                 self.notices.warn(
                     "207 Multi-Status",
-                    format_args!("the service may have refused records (last: from {place})"),
+                    format_args!("the service may have rejected records (last: from {place})"),
                 );
             }
             Verdict::Done => {}

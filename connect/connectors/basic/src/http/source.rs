@@ -15,18 +15,18 @@ use super::paging::Position;
 pub(crate) static CLASS: Class = Class {
     plugin: Plugin {
         class: "milena.HttpSourceConnector",
-        summary: "Asks an HTTP service for JSON, and makes a value without a schema of each item. One task; at least once. \
-                  An answer that does not fit the settings fails a connector without an offset; otherwise the task asks again, and shows a `trace`.",
+        summary: "Polls an HTTP service for JSON, and makes a value without a schema of each item. One task; at least once. \
+                  A response that does not fit the settings fails a connector without an offset; otherwise the task asks again, and shows a `trace`.",
         keys: with_endpoint_keys![
             Key::string(
                 "url",
-                "The URL. Without `${offset}` in its path or query, and without a cursor, every answer is copied whole."
+                "The URL. Without `${offset}` in its path or query, and without a cursor, every response is copied whole."
             )
             .required(),
             Key::string("topic", "The topic for the items.").required(),
             Key::string(
                 "http.offset.mode",
-                "The next offset is a count of items, a member of the last item, or a member of the answer."
+                "The next offset is a count of items, a member of the last item, or a member of the response."
             )
             .one_of(&["SIMPLE_INCREMENTING", "CHAINING", "CURSOR_PAGINATION"])
             .default("SIMPLE_INCREMENTING"),
@@ -46,7 +46,7 @@ pub(crate) static CLASS: Class = Class {
             ),
             Key::int(
                 "request.interval.ms",
-                "The pause after an answer without items, or without a new offset."
+                "The pause after a response without items, or without a new offset."
             )
             .default("60000")
             .range(10, 86_400_000),

@@ -186,7 +186,7 @@ impl Translator {
                 .filter(|error: &client::ClientError| error.code() != Some(ErrorCode::UnknownMemberId));
             refused.extend(refusal.map(|error| format!("{group} ({error})")));
         }
-        self.tell("offsets that the target refuses", &refused);
+        self.tell("offsets that the target rejects", &refused);
         Ok(())
     }
 

@@ -138,7 +138,7 @@ impl Copier {
             self.client.known_topic(&partition.topic).map(|topic| topic.id).filter(|id| !id.is_zero());
         if first.zip(present).is_some_and(|(first, present)| first != present) {
             return Err(Fault::lasting(
-                format!("{} was deleted and created again", partition.topic),
+                format!("{} was deleted and recreated", partition.topic),
                 "stop the connector, delete its offsets for this topic, and resume it",
             ));
         }
@@ -160,7 +160,7 @@ impl Copier {
         let present = target.known_topic(&copy).map(|topic| topic.id).filter(|id| !id.is_zero());
         if first.zip(present).is_some_and(|(first, present)| first != present) {
             let fault = Fault::lasting(
-                format!("its copy {copy} was deleted, so the new one lacks the earlier records"),
+                format!("its copy {copy} was deleted, so the new one is missing the earlier records"),
                 "stop the connector, delete the copy and the offsets for this topic, and resume it",
             );
             return Err(Halt::Topic(partition.topic.to_string(), fault));

@@ -79,7 +79,7 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
     }
     if partitions.is_empty() && warned.is_empty() {
         let subject = "nothing is copied";
-        context.notices.warn(subject, "no topic that the login may see fits topics and topics.exclude");
+        context.notices.warn(subject, "no topic that the user may see fits topics and topics.exclude");
         warned.insert(subject.into());
     }
     let mut earlier = mirror.warned.lock();

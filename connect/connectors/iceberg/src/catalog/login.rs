@@ -109,7 +109,7 @@ impl Issuer {
             Verdict::Done => {}
             // OAuth 2 refuses a login with the status 400.
             Verdict::BadItem if answer.status() == StatusCode::BAD_REQUEST => {
-                let cause = format!("{} refuses the request for a token", self.service.name());
+                let cause = format!("{} rejects the request for a token", self.service.name());
                 return Err(Fault { cause, ..self.service.refusal(StatusCode::UNAUTHORIZED) });
             }
             _ => return Err(self.service.refusal_of(&answer)),
@@ -117,7 +117,7 @@ impl Issuer {
         let answer: Json = serde_json::from_slice(answer.body()).unwrap_or_default();
         let token = answer["access_token"].as_str().filter(|token| is_token(token)).ok_or_else(|| {
             Fault::lasting(
-                format!("{} answers without a token", self.service.name()),
+                format!("{} responds without a token", self.service.name()),
                 format!("correct {URL}"),
             )
         })?;

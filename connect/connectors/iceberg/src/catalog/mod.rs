@@ -25,7 +25,7 @@ const KEY_NAMES: KeyNames = KeyNames {
     tls_prefix: "iceberg.catalog.",
     connect_timeout_ms: "iceberg.catalog.rest.client.connection-timeout-ms",
     answer_timeout_ms: "iceberg.control.commit.timeout-ms",
-    login: "iceberg.catalog.token or iceberg.catalog.credential, or their rights in the catalog",
+    login: "iceberg.catalog.token or iceberg.catalog.credential, or their permissions in the catalog",
     proxy: None,
 };
 

@@ -33,14 +33,14 @@ impl Losses {
         let event = if last.is_some_and(|last| lacks(&Vec::from_iter(history), last)) {
             "was rolled back behind the last commit of this connector"
         } else if has_older_records && table.offsets.is_empty() && self.written.contains(&table.name) {
-            "is new or was created again"
+            "is new or was recreated"
         } else {
             return Ok(());
         };
         self.notices.warn(
             &table.name.to_string(),
             format_args!(
-                "the table {event}, and can lack older records. To write them again, stop the connector and set its offsets"
+                "the table {event}, and can be missing older records. To write them again, stop the connector and set its offsets"
             ),
         );
         Ok(())

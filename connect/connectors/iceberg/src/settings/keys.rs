@@ -66,7 +66,7 @@ pub(crate) const KEYS: &[Key] = &[
     )
     .range(0, MS_MAX)
     .default("300000"),
-    Key::int("iceberg.control.commit.timeout-ms", "The time for each answer of the catalog.")
+    Key::int("iceberg.control.commit.timeout-ms", "The timeout for each response from the catalog.")
         .range(1, MS_MAX)
         .default("30000"),
     Key::long("milena.buffer.bytes", "A task commits early if it holds more uncompressed rows.")
@@ -94,7 +94,7 @@ pub(crate) const KEYS: &[Key] = &[
     Key::password("iceberg.catalog.ssl.", "Kafka's keys for TLS, for the catalog and the token service."),
     Key::string(
         "iceberg.catalog.rest.auth.type",
-        "The kind of login. By default it follows from the next two keys.",
+        "The authentication type. By default it follows from the next two keys.",
     )
     .one_of(&["none", "oauth2"]),
     Key::password("iceberg.catalog.token", "A bearer token."),

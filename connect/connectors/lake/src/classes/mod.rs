@@ -83,7 +83,7 @@ const GCS_BUCKET: &[Key] = &[
     Key::string("gcs.credentials.path", "A file with that key."),
 ];
 const ONE_REQUEST: &str = "A file is written with one request.";
-const RETRIES: &str = "The task tries again until the store answers.";
+const RETRIES: &str = "The task retries until object storage responds.";
 const PAUSES: &str = "Pauses double up to `errors.retry.delay.max.ms`.";
 
 const fn part_size(name: &'static str) -> Key {
@@ -93,7 +93,7 @@ const fn part_size(name: &'static str) -> Key {
 
 /// Its name has to be in [`BACKOFFS`].
 const fn backoff(name: &'static str) -> Key {
-    Key::long(name, "The first pause after a temporary fault. Of two such keys, the longer pause counts.")
+    Key::long(name, "The first pause after a transient failure. Of two such keys, the longer pause counts.")
         .range(0, 86_400_000)
 }
 

@@ -125,7 +125,7 @@ impl Directory {
             _ if io::disk::is_no_space(error) => Fault::temporary(cause),
             _ => Fault::lasting(
                 cause,
-                "check the rights and the links in this directory, then restart the task",
+                "check the permissions and the links in this directory, then restart the task",
             ),
         }
     }

@@ -266,7 +266,7 @@ impl MqttSource {
         let filter = self.options.filters.get(usize::from(answer.pkid).wrapping_sub(1));
         match (filter, &answer.return_codes[..]) {
             (Some(filter), [SubscribeReasonCode::Failure]) => Err(self.connection.named(Fault::lasting(
-                format!("it refuses the subscription to {filter:.300}"),
+                format!("it rejects the subscription to {filter:.300}"),
                 "allow the user this filter and restart, or remove it from mqtt.topics",
             ))),
             (Some(filter), [SubscribeReasonCode::Success(QoS::AtMostOnce)])

@@ -171,7 +171,7 @@ impl Definitions {
             self.searched = Place { gtids: None, ..place.clone() };
         }
         let mut binlog = Binlog::open(site.connect().await?, site.facts, &self.searched, None, false).await?;
-        let silent = |_| Fault::temporary("the search for DDL gets no answer");
+        let silent = |_| Fault::temporary("the search for DDL gets no response");
         let mut is_skipped = false;
         while let Some(event) = timeout(site.options.query_time, binlog.next()).await.map_err(silent)?? {
             let next =

@@ -200,7 +200,7 @@ impl Capture<'_> {
         let start = Place { file: place.file.clone(), pos: 4, gtids: None };
         let mut binlog =
             Binlog::open(self.site.connect().await?, self.site.facts, &start, None, false).await?;
-        let silent = |_| Fault::temporary("the request for the start of a file gets no answer");
+        let silent = |_| Fault::temporary("the request for the start of a file gets no response");
         while let Some(event) =
             timeout(self.site.options.query_time, binlog.next()).await.map_err(silent)??
         {

@@ -34,7 +34,7 @@ pub(super) async fn follow(
             continue;
         }
         let cause = match rows {
-            Rows::None => "a table was dropped and created again",
+            Rows::None => "a table was dropped and recreated",
             Rows::Other => "a table was replaced by a rename",
             Rows::Same => {
                 let text =

@@ -25,7 +25,7 @@ pub(super) async fn attempt(connection: &mut Connection, sql: &str, notices: &No
     match connection.execute(&format!("SAVEPOINT guard;\n{sql}")).await {
         Err(fault) if !fault.is_temporary() => {
             let text = format!(
-                "the server will refuse their updates and deletes, for lack of an event trigger: {}",
+                "the server will reject their updates and deletes, for lack of an event trigger: {}",
                 fault.cause
             );
             notices.warn("new tables without a key", text);

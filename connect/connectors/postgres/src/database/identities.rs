@@ -83,7 +83,7 @@ pub(super) async fn alter(
     connection.execute(sql).await?;
     match some_of(&blocked(connection, version, tables, None).await? - &before) {
         Some(names) if !options.may_block_tables => Err(Fault::lasting(
-            format!("the server would refuse the application's updates and deletes in {names}"),
+            format!("the server would reject the application's updates and deletes in {names}"),
             format!("{REMEDY}. If rows are only inserted there, set milena.allow.blocked.tables=true"),
         )),
         _ => Ok(()),

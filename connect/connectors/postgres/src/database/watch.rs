@@ -64,7 +64,7 @@ impl Watch {
         );
         let blocked =
             identities::blocked(connection, version, ALL_TABLES, Some(&options.publication)).await?;
-        show("tables whose updates and deletes the server refuses", some_of(blocked), identities::REMEDY);
+        show("tables whose updates and deletes the server rejects", some_of(blocked), identities::REMEDY);
         let differences = identities::differences(connection, options, &tables).await?;
         show(
             "tables that differ from replica.identity.autoset.values",

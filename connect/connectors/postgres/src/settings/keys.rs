@@ -35,7 +35,7 @@ const OWN: &[Key] = &[
         .one_of(&["all_tables", "filtered", "no_tables", "disabled"]),
     Key::boolean("publish.via.partition.root", "Whether a new publication reports partitions under the name of their parent.").default("false"),
     Key::string("replica.identity.autoset.values", "Entries `PATTERN:FULL`, `:DEFAULT`, `:NOTHING` or `:INDEX name`. The tables are altered at each start."),
-    Key::boolean("milena.allow.blocked.tables", "Whether the connector sets up a publication or an identity with which the server refuses updates and deletes in a table. It then creates no event trigger.")
+    Key::boolean("milena.allow.blocked.tables", "Whether the connector sets up a publication or an identity with which the server rejects updates and deletes in a table. It then creates no event trigger.")
         .default("false"),
     Key::string("schema.include.list", "Patterns of schemas."),
     Key::string("schema.exclude.list", "Patterns of schemas to leave out."),

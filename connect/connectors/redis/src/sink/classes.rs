@@ -12,8 +12,8 @@ use super::task::RedisSink;
 /// The classes of this crate. Their short name `RedisSink` selects the first.
 pub static CLASSES: [&Class; 2] = [&OF_REDIS, &OF_CUSTENBORDER];
 
-const CHARSET: Key = Key::string("redis.charset", "The encoding of texts.").one_of(&["UTF-8"]);
-const PASSWORD: Key = Key::password("redis.password", "The password for the login.");
+const CHARSET: Key = Key::string("redis.charset", "The encoding of strings.").one_of(&["UTF-8"]);
+const PASSWORD: Key = Key::password("redis.password", "The password for authentication.");
 const SINGLE: &str = "Redis Cluster is not supported.";
 const SERIAL: &str = "A task has one connection, and sends one batch at a time.";
 
@@ -25,7 +25,7 @@ static OF_REDIS: Class = Class {
             Key::string("redis.uri", "Such as `redis://HOST:6379/0`, or `rediss://` for TLS."),
             Key::string("redis.host", "The host, if there is no `redis.uri`.").default("localhost"),
             Key::int("redis.port", "The port of that host.").default("6379").range(1, 65_535),
-            Key::string("redis.username", "The user for the login."),
+            Key::string("redis.username", "The user for authentication."),
             PASSWORD,
             Key::string("redis.type", "What a record becomes. Without a value it is `STREAM`.").one_of(&[
                 "STREAM",
@@ -110,15 +110,15 @@ static OF_CUSTENBORDER: Class = Class {
             Key::string("redis.client.mode", SINGLE).one_of(&["Standalone"]),
             CHARSET,
             Key::boolean("redis.auto.reconnect.enabled", "A task always connects again.").one_of(&["true"]),
-            Key::boolean("redis.socket.tcp.no.delay.enabled", "Commands are always sent at once.")
+            Key::boolean("redis.socket.tcp.no.delay.enabled", "Commands are always sent immediately.")
                 .one_of(&["true"]),
             Key::boolean("redis.socket.keep.alive.enabled", "Idle connections are not probed.")
                 .one_of(&["false"]),
-            Key::string("redis.ssl.provider", "It selects a library of Java.").idle(),
+            Key::string("redis.ssl.provider", "It selects a Java library.").idle(),
             Key::int("redis.request.queue.size", SERIAL).idle(),
             Key::int("redis.connection.attempts", "A task waits for its server without end.")
                 .refused_unless(&["3"]),
-            Key::int("redis.connection.retry.delay.ms", "The first pause after a temporary fault.")
+            Key::int("redis.connection.retry.delay.ms", "The first pause after a transient failure.")
                 .range(1, 3_600_000),
         ],
         create: |settings| {

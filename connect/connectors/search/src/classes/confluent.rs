@@ -40,12 +40,12 @@ pub(crate) static CLASS: Class = Class {
             Key::list("topic.to.external.resource.mapping", PAIRS).default(""),
             Key::int("max.external.resource.mappings", "The most pairs in that list.")
                 .range(1, i32::MAX as i64),
-            Key::string("elastic.security.protocol", "`SSL` refuses URLs without `https`.")
+            Key::string("elastic.security.protocol", "`SSL` rejects URLs without `https`.")
                 .one_of(&["PLAINTEXT", "SSL"])
                 .default("PLAINTEXT"),
             Key::string("elastic.https.ssl.", TLS),
             Key::original(include_str!("confluent.keys")),
-            Key::boolean("flush.synchronously", "A commit always waits for the answers to its records.")
+            Key::boolean("flush.synchronously", "A commit always waits for the responses to its records.")
                 .idle(),
             Key::int("max.connection.idle.time.ms", "A connection is not used after 15 idle seconds.").idle(),
         ],

@@ -4,8 +4,8 @@
 macro_rules! with_shared_keys {
     ($($key:expr),* $(,)?) => {
         &[
-            Key::list("connection.url", "The URLs of nodes. A task changes to the next node after a fault.").required(),
-            Key::string("connection.username", "The user for a Basic login."),
+            Key::list("connection.url", "The URLs of nodes. A task changes to the next node after a failure.").required(),
+            Key::string("connection.username", "The user for Basic authentication."),
             Key::password("connection.password", "The password of that user."),
             Key::boolean("key.ignore", "Whether the id of a document is `TOPIC+PARTITION+OFFSET` instead of the key.").default("false"),
             Key::list("topic.key.ignore", "Topics for which `key.ignore` is true.").default(""),
@@ -13,12 +13,12 @@ macro_rules! with_shared_keys {
             Key::list("topic.schema.ignore", "Topics for which `schema.ignore` is true.").default(""),
             Key::boolean("compact.map.entries", "Whether a map with string keys is an object, or an array of `key` and `value`.")
                 .default("true"),
-            Key::boolean("drop.invalid.message", "Whether the task goes on after a record that cannot become a document.").default("false"),
-            Key::string("behavior.on.malformed.documents", "With `ignore` and `warn`, the task goes on after a refused document.")
+            Key::boolean("drop.invalid.message", "Whether the task continues after a record that cannot become a document.").default("false"),
+            Key::string("behavior.on.malformed.documents", "With `ignore` and `warn`, the task continues after a rejected document.")
                 .one_of(&["fail", "report", "warn", "ignore"])
                 .default("fail"),
             Key::string("behavior.on.version.conflict", super::CONFLICT).one_of(&["fail", "report", "warn", "ignore"]),
-            Key::boolean(crate::provenance::KEY, "Whether an index remembers its topics, and refuses one that was created again.")
+            Key::boolean(crate::provenance::KEY, "Whether an index remembers its topics, and rejects one that was recreated.")
                 .default("true"),
             Key::list("topic.index.map", "Of earlier releases: pairs `TOPIC:INDEX`, for topics whose index has another name.").default(""),
             $($key,)*
@@ -26,19 +26,19 @@ macro_rules! with_shared_keys {
             Key::int("bulk.size.bytes", "The most bytes in a request with several records; -1 is 100 MiB.").default("5242880"),
             Key::boolean("connection.compression", "Whether documents are sent with gzip.").default("false"),
             Key::int("connection.timeout.ms", "The time for a connection.").default("10000").range(1, 3_600_000),
-            Key::int("read.timeout.ms", "The time for a whole answer.").default("30000").range(1, 3_600_000),
+            Key::int("read.timeout.ms", "The timeout for a complete response.").default("30000").range(1, 3_600_000),
             Key::string("proxy.host", "A proxy for all requests. Without a value, the worker's variable `https_proxy` counts."),
             Key::int("proxy.port", "Its port.").default("8080").range(1, 65_535),
-            Key::string("proxy.username", "The user for a Basic login at the proxy."),
+            Key::string("proxy.username", "The user for Basic authentication at the proxy."),
             Key::password("proxy.password", "The password of that user."),
             Key::string("type.name", "The servers no longer have types.").idle(),
             Key::int("max.in.flight.requests", "A task sends one request at a time.").idle(),
-            Key::long("linger.ms", "A task sends the records of each poll at once.").idle(),
-            Key::int("max.buffered.records", "The most records that await an answer.").default("20000").range(1, i32::MAX as i64),
+            Key::long("linger.ms", "A task sends the records of each poll immediately.").idle(),
+            Key::int("max.buffered.records", "The most records that await a response.").default("20000").range(1, i32::MAX as i64),
             Key::long("flush.timeout.ms", "The time for all requests of a batch, which is then sent again.").range(1, 86_400_000),
             Key::int("max.retries", "The attempts after the first, before the task fails. Without a value, it waits without end.")
                 .range(0, i32::MAX as i64),
-            Key::long("retry.backoff.ms", "The shortest pause after a temporary fault.").default("100").range(0, 3_600_000),
+            Key::long("retry.backoff.ms", "The shortest pause after a transient failure.").default("100").range(0, 3_600_000),
         ]
     };
 }

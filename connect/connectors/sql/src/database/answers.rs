@@ -56,7 +56,7 @@ impl Error {
             "22001" => "a value is too long",
             "22003" | "22008" => "a value is out of range",
             "23000" => "a value is not unique",
-            "P0001" | "45000" => "a trigger or a function refuses a row",
+            "P0001" | "45000" => "a trigger or a function rejects a row",
             _ => "a value is not valid",
         };
         Self::Data(format!("{what}{detail} (SQLSTATE {state})"))

@@ -216,5 +216,5 @@ fn with_deadline(statements: &str, limit: Duration, dialect: Dialect) -> String 
 }
 
 async fn within<T>(limit: Duration, work: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    timeout(limit, work).await.map_err(|_| Fault::temporary(format!("no answer within {limit:?}")))?
+    timeout(limit, work).await.map_err(|_| Fault::temporary(format!("no response within {limit:?}")))?
 }

@@ -17,7 +17,7 @@ const OFFSETS: Key = Key::string(
 const ROUNDING: Key = Rounding::key(
     "The values that a column may round, with a warning: `approximate` are floats and times. Others are bad records.",
 );
-const RETRIES: &str = "For how many of these pauses a row waits if a foreign key refuses it. A task waits for its database without end.";
+const RETRIES: &str = "For how many of these pauses a row waits if a foreign key rejects it. A task waits for its database without end.";
 const BATCH: Key = Key::int("batch.size", "The most records in a transaction.").range(0, 1_000_000);
 const KEY_MODE: &str = "Where the primary key comes from.";
 const KEY_MODES: &[&str] = &["none", "kafka", "record_key", "record_value", "record_header"];
@@ -61,7 +61,7 @@ pub(super) const CONFLUENT: &[Key] = sink_keys![
     ]),
     Key::string("date.timezone", "Dates have no zone.").refused_unless(&["UTC"]),
     Key::original(include_str!("confluent.keys")),
-    Key::boolean("trim.sensitive.log", "Messages about refused rows show no values.")
+    Key::boolean("trim.sensitive.log", "Messages about rejected rows show no values.")
         .refused_unless(&["false", "true"]),
 ];
 

@@ -83,7 +83,7 @@ impl Table {
                 outcome?;
                 return Err(Fault::lasting(
                     "a new table or column is not in the catalog",
-                    "grant the user the rights for it",
+                    "grant the user the permissions for it",
                 )
                 .into());
             }

@@ -73,8 +73,8 @@ impl Survey<'_> {
                 && identity.next_serial.is_some_and(|next| Some(next) <= place.position.count);
             if counts_again || place.table != Some(identity.checksum) {
                 return Err(Fault::lasting(
-                    "it was created again, emptied or moved to another server, and lacks the last row that was read",
-                    "stop the connector; delete the table's offset to read all rows, or set one with only `incrementing` to go on there",
+                    "it was recreated, emptied or moved to another server, and lacks the last row that was read",
+                    "stop the connector; delete the table's offset to read all rows, or set one with only `incrementing` to continue there",
                 ));
             }
         }

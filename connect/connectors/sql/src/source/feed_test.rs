@@ -114,7 +114,7 @@ async fn a_table_with_other_rows_fails_until_its_offset_is_set() {
         let mut site = Site::new("mode=incrementing", "").await;
         site.play(&[("", "23"), ("UPDATE t SET note = 'old'", ""), ("ALTER TABLE t DROP at", "")]).await;
         let again = format!("DROP TABLE t; {TABLE} INSERT INTO t (id, note) VALUES {rows}, (4, 'new')");
-        assert!(site.after(&again).await.unwrap_err().cause.contains("created again"));
+        assert!(site.after(&again).await.unwrap_err().cause.contains("recreated"));
         site.set_offset(3);
         site.play(&[("", "4")]).await;
     }

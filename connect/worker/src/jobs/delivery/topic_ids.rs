@@ -35,8 +35,7 @@ impl TopicIds {
             self.client.known_topic(topic).zip(self.known.get(topic)).is_some_and(|(now, id)| now.id != *id)
         };
         let Some(TopicPartition { topic, .. }) = partitions.into_iter().find(is_new) else { return Ok(()) };
-        self.notices
-            .warn(topic, "the topic was created again, so any unread records of the old one are lost");
-        Err(Fault::temporary(format!("{topic} was deleted and created again")))
+        self.notices.warn(topic, "the topic was recreated, so any unread records of the old one are lost");
+        Err(Fault::temporary(format!("{topic} was deleted and recreated")))
     }
 }

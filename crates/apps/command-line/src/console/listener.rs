@@ -28,7 +28,7 @@ pub(super) fn bind(
     if !has_tls && !sockets::are_local(&bound) && !url.is_some_and(|url| url.uses_tls) {
         tracing::warn!(
             listener = sockets::written(listener),
-            "the console has no TLS, so the network can read its logins and pages: give it a certificate, or put a proxy with TLS before it"
+            "the console has no TLS, so the network can read its credentials and pages: give it a certificate, or put it behind a TLS proxy"
         );
     }
     Ok(bound)

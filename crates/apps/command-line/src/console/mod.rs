@@ -42,12 +42,12 @@ pub struct ConsoleArguments {
     #[arg(long, value_name = "NAME", help_heading = "Cluster")]
     context: Vec<String>,
 
-    /// A properties file with settings of Kafka's clients. If they are for SCRAM or PLAIN, everybody logs in with
+    /// A Kafka client properties file. If it uses SCRAM or PLAIN, each user logs in with
     /// their own password.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     command_config: Option<PathBuf>,
 
-    /// The schema registry of the only cluster; commas separate its nodes [default: that of each context, else of the cluster].
+    /// The schema registry URLs for a single cluster, separated by commas [default: the registry of each context, else of the cluster].
     #[arg(long, value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
     registry: Option<String>,
 
@@ -59,23 +59,23 @@ pub struct ConsoleArguments {
     #[arg(long, value_name = "HOST:PORT", value_parser = expecting(ConsoleListener::parse))]
     listener: Option<ConsoleListener>,
 
-    /// Its address for browsers, if a proxy stands before it, such as `https://example.com/kafka`.
+    /// Its public URL, if it is behind a proxy, such as `https://example.com/kafka`.
     #[arg(long, value_parser = expecting(ConsoleUrl::parse))]
     url: Option<ConsoleUrl>,
 
-    /// The IP addresses of proxies whose header X-Forwarded-For names the client, or ranges such as 10.0.0.0/8.
+    /// The IP addresses of proxies whose X-Forwarded-For header identifies the client, or ranges such as 10.0.0.0/8.
     #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = expecting(TrustedProxy::parse))]
     trusted_proxies: Vec<TrustedProxy>,
 
-    /// A properties file with the keys ssl.* for TLS, and oidc.* for single sign-on.
+    /// A properties file with the properties ssl.* for TLS, and oidc.* for single sign-on.
     #[arg(short = 'c', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     config: Option<PathBuf>,
 
-    /// Refuse every change.
+    /// Reject all changes.
     #[arg(long)]
     read_only: bool,
 
-    /// A properties file with the settings milena.audit.*, which record logins, changes and requests.
+    /// A properties file with the settings milena.audit.*, which record authentications, changes and requests.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     audit_config: Option<PathBuf>,
 

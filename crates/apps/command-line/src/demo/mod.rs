@@ -41,11 +41,12 @@ const CONSUME: &str = "consume flights --group dashboard --from-beginning --coun
 /// Options of `milena demo`.
 #[derive(Args, Clone, Debug)]
 pub struct DemoArguments {
-    /// Listen for clients on this port; with 0, all parts get free ports [default: the usual ports if they are free, else 0].
+    /// Listen for clients on this port; with 0, all services get free ports [default: the usual ports if they are free, else
+    /// 0].
     #[arg(long)]
     port: Option<u16>,
 
-    /// Stop when the process that started the demo ends, however it ends: for tests.
+    /// Stop when the process that started the demo exits for any reason; for tests.
     #[arg(long)]
     end_with_parent: bool,
 }

@@ -83,7 +83,7 @@ fn journal(directory: &FoundDirectory) -> Option<Finding> {
     let missing = ::storage::JOURNAL_FILES.iter().filter(|name| !directory.path.join(name).exists());
     let missing: Vec<String> = missing.map(|name| format!("{name} is missing")).collect();
     (meta.journal.is_some() && !missing.is_empty()).then(|| {
-        let text = format!("{} has lost its journal, and may lack acknowledged records", directory.path.display());
+        let text = format!("{} has lost its journal, and may be missing acknowledged records", directory.path.display());
         let help = "put the files back if you have moved them; else the next start copies the records from other replicas";
         Finding::new("journal", State::Problem, text).seen(missing).help(help)
     })

@@ -15,7 +15,7 @@ pub(super) fn check(directory: &Path) -> Vec<Finding> {
     if MetaProperties::read(&Disk::Real, directory)
         .is_ok_and(|meta| meta.is_some_and(|it| it.journal.is_some()))
     {
-        let text = format!("Apache Kafka refuses {} as long as it has a journal", directory.display());
+        let text = format!("Apache Kafka rejects {} as long as it has a journal", directory.display());
         let help = "stop the node cleanly; if it has ended in another way: milena storage replay";
         findings.retain(|it| it.state != State::Fine);
         findings.push(Finding::new(CHECK, State::Skipped, text).help(help));
@@ -42,11 +42,11 @@ fn features(directory: &Path) -> Option<Finding> {
     directory.join(METADATA_LOG_DIRECTORY).is_dir().then(|| match has_own_features(&Disk::Real, directory) {
         Ok(false) => finding(
             State::Fine,
-            format!("Apache Kafka can take over {path}: its metadata has no feature of Milena"),
+            format!("Apache Kafka can take over {path}: its metadata has no Milena-specific feature"),
         ),
         Ok(true) => finding(
             State::Skipped,
-            format!("Apache Kafka cannot take over {path}: its metadata has a feature of Milena"),
+            format!("Apache Kafka cannot take over {path}: its metadata has a Milena-specific feature"),
         )
         .help("while this node runs: milena feature set --downgrade milena.diskless=0 milena.tiering=0; after links, also milena.linking=0"),
         Err(error) => finding(State::Skipped, format!("the metadata in {path} cannot be read: {error}")),

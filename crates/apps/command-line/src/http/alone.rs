@@ -21,7 +21,7 @@ use super::service::{Prepared, Surroundings};
 /// Options of a service that runs alone.
 #[derive(Args, Clone, Debug)]
 pub struct ServiceArguments {
-    /// Brokers for the first connection, separated by commas [default: those of --config, else of the
+    /// The bootstrap brokers, separated by commas [default: those of --config, else of the
     /// context, else of --command-config, else 127.0.0.1:9092].
     #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',', help_heading = "Cluster")]
     bootstrap_server: Vec<String>,
@@ -30,16 +30,16 @@ pub struct ServiceArguments {
     #[arg(long, value_name = "NAME", conflicts_with = "bootstrap_server", help_heading = "Cluster")]
     context: Option<String>,
 
-    /// A properties file with settings of Kafka's clients. If they are for SASL, everybody logs in with
+    /// A Kafka client properties file. If it uses SASL, each user authenticates with
     /// their own password or token.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     command_config: Option<PathBuf>,
 
-    /// The properties file of the service, as Confluent's server takes it.
+    /// The properties file of the service, in Confluent's format.
     #[arg(short = 'c', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     config: Option<PathBuf>,
 
-    /// Set a key, and override the file of --config; may be repeated.
+    /// Set a property, overriding the file of --config; may be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     overrides: Vec<String>,
 

@@ -23,10 +23,10 @@ fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, Stri
     let settings = Settings::read(&|key| file.get(key).map(str::to_owned))?;
     if has_sasl(client) && !client.iter().any(|(key, _)| key.starts_with("sasl.")) {
         let keys = "kafkastore.sasl.mechanism and kafkastore.sasl.jaas.config";
-        return Err(format!("the brokers require a login, so it needs a user of its own in {keys}"));
+        return Err(format!("the brokers require authentication, so it needs a user of its own in {keys}"));
     }
     client_config(client).map_err(|reason| {
-        format!("its own connection to the brokers, whose keys begin with \"kafkastore.\": {reason}")
+        format!("its own connection to the brokers, whose keys start with \"kafkastore.\": {reason}")
     })?;
     Ok(Box::new(|Serving { sockets, http, client, logins, trail, host, port, stop, .. }| {
         Box::pin(async move {

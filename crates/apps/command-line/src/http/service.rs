@@ -74,7 +74,7 @@ impl Prepared {
             tracing::warn!(
                 service = kind.name,
                 listener,
-                "everybody who can connect may read and write, without a login"
+                "everybody who can connect may read and write, without authentication"
             );
         }
         let is_wildcard = |host: &String| host.parse().is_ok_and(|address: IpAddr| address.is_unspecified());

@@ -116,9 +116,9 @@ fn warn_of_missing_logins(entries: &[ConfigEntry], own: &Properties) {
         |it: &&ConfigEntry| it.source == ConfigSource::StaticBroker && it.value.as_deref() != Some("");
     for ConfigEntry { name, .. } in entries.iter().filter(is_set).filter(|it| own.get(&it.name).is_none()) {
         let effect = if name == "delegation.token.secret.key" {
-            "refuses delegation tokens"
+            "rejects delegation tokens"
         } else if name.ends_with(GROUPS_CLAIM) || name.ends_with(GROUPS_CERTIFICATE_FIELD) {
-            "gives users no group's rights, and every group's denials"
+            "gives users no group's permissions, and every group's denials"
         } else {
             continue;
         };
@@ -135,7 +135,9 @@ async fn expect_reachable(controllers: &[ControllerDescription]) -> Result<(), F
         let address = format!("{}:{}", listener.host, listener.port);
         match connect_tcp(&address, CONNECT_TIMEOUT).await {
             Ok(_) => return Ok(()),
-            Err(error) if error.kind() == ErrorKind::TimedOut => tried.push(format!("{address}: no answer")),
+            Err(error) if error.kind() == ErrorKind::TimedOut => {
+                tried.push(format!("{address}: no response"))
+            }
             Err(error) => tried.push(format!("{address}: {error}")),
         }
     }

@@ -29,7 +29,7 @@ pub struct KafkaArguments {
     #[arg(value_name = "COMMAND")]
     pub command: Option<String>,
 
-    /// Create links to this program in a directory, with the names of all commands, with and without .sh.
+    /// Create links to this binary in a directory, with the names of all commands, with and without .sh.
     #[arg(long, value_name = "DIR", conflicts_with = "command")]
     pub link: Option<PathBuf>,
 
@@ -131,7 +131,7 @@ fn link(directory: &Path) -> std::io::Result<()> {
         paths.filter(|path| path.canonicalize().ok() != program.canonicalize().ok()).collect();
     if let Some(taken) = missing.iter().find(|path| path.symlink_metadata().is_ok()) {
         return Err(std::io::Error::other(format!(
-            "{} exists, and is not this program; nothing was changed",
+            "{} exists, and is not this binary; nothing was changed",
             taken.display()
         )));
     }

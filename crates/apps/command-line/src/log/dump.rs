@@ -29,11 +29,11 @@ pub struct DumpArguments {
     #[arg(required = true, value_name = "PATH")]
     pub files: Vec<PathBuf>,
 
-    /// Show the records of each batch, too; those of the metadata log are decoded, without secrets.
+    /// Show the records of each batch, too; metadata log records are decoded, without secrets.
     #[arg(short, long)]
     pub records: bool,
 
-    /// Show only records, in this format; the letters are those of milena consume.
+    /// Show only records, in this format; the specifiers are the same as in milena consume.
     #[arg(short, long, value_parser = RecordFormat::parse)]
     pub format: Option<RecordFormat>,
 
@@ -150,7 +150,7 @@ fn dump_file(
     while position < size {
         let damaged = |reason: &dyn Display| match position == 0 && !is_named_log(path) {
             true => no_log(reason),
-            false => Failure::runtime("log-damaged", format!("damaged at byte {position}: {reason}")),
+            false => Failure::runtime("log-damaged", format!("corrupt at byte {position}: {reason}")),
         };
         let reaches = |end| end <= size || grows_to(path, end);
         reaches(position + PREFIX_SIZE as u64);

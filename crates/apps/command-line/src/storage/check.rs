@@ -72,7 +72,7 @@ fn warnings(settings: &StoreSettings, findings: &Findings) -> impl Iterator<Item
     let unknown = settings.unknown.iter().map(|key| format!("{key} has no effect"));
     let clock = findings.clock_ahead_ms.map(i64::saturating_abs).filter(|ms| *ms > CLOCK_TOLERANCE_MS);
     let clock = clock.map(|ms| {
-        format!("the clocks of this machine and of the store differ by {}", words::duration_ms(ms))
+        format!("the clocks of this machine and of object storage differ by {}", words::duration_ms(ms))
     });
     unknown.chain(clock).chain(findings.left.iter().map(|key| format!("the object {key} is left: delete it")))
 }

@@ -31,7 +31,7 @@ pub enum StorageVerb {
     Format(format::FormatArguments),
     /// Show the node, state and content of data directories
     Info(DirectoriesArguments),
-    /// Try the bucket or directory that the settings name for tiered storage: write, read, list and delete objects there
+    /// Test the bucket or directory configured for tiered storage: write, read, list and delete objects there
     Check(check::CheckArguments),
     /// Abandon the logs in a data directory that is permanently lost
     Forget(forget::ForgetArguments),
@@ -59,7 +59,7 @@ pub(crate) fn perform(verb: &StorageVerb) -> Result<(), Failure> {
 
 #[derive(Args, Clone, Debug)]
 pub struct DirectoriesArguments {
-    /// The directories [default: those of the node].
+    /// The directories [default: the node's directories].
     #[arg(value_name = "DIR")]
     pub directories: Vec<PathBuf>,
 
@@ -89,7 +89,7 @@ pub struct NodeArguments {
     #[arg(short = 'c', long, value_name = "FILE")]
     pub config: Option<PathBuf>,
 
-    /// Set a key, and override the file; may be repeated.
+    /// Set a property, overriding the file; may be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE", add = completion::keys(KeyFamily::Broker, "="))]
     pub overrides: Vec<String>,
 

@@ -21,7 +21,7 @@ use super::{NodeArguments, directories};
 
 #[derive(Args, Clone, Debug)]
 pub struct RecoverArguments {
-    /// All data directories of the node, which must not be running [default: those of the settings].
+    /// All data directories of the node, which must not be running [default: the configured directories].
     #[arg(value_name = "DIR")]
     pub directories: Vec<PathBuf>,
 
@@ -165,7 +165,7 @@ pub(super) fn restored(recovery: &Recovery) -> Vec<Value> {
     }
     for damage in recovery.lost() {
         items.push(metadata(format!(
-            "records from offset {} on are lost: {} is damaged at byte {}",
+            "records from offset {} on are lost: {} is corrupt at byte {}",
             damage.offset,
             damage.path.display(),
             damage.position

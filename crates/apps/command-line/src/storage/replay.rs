@@ -39,7 +39,9 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
     });
     let (had_journal, replayed) = replayed.map_err(|error| faults.push(error.to_string())).ok()?;
     let doubt = |doubt| {
-        format!("{doubt}: this replica may lack acknowledged records, and has to copy them from another one")
+        format!(
+            "{doubt}: this replica may be missing acknowledged records, and has to copy them from another one"
+        )
     };
     faults.extend(replayed.doubts.iter().map(doubt));
     if !replayed.refused.is_empty() {
@@ -47,7 +49,7 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
         return None;
     }
     if let Some(error) = &replayed.guard_error {
-        faults.push(format!("{error}: the logs are whole, but other programs still refuse the directory"));
+        faults.push(format!("{error}: the logs are intact, but other programs still reject the directory"));
         return None;
     }
     let mut outcome = match had_journal {

@@ -146,7 +146,7 @@ fn keep_running(mut launch: Launch, control: &Control, state: &watch::Sender<Sta
         }
         pause = if began.elapsed() > BACKOFF.max { BACKOFF.first } else { BACKOFF.after(pause) };
         let help = matches!(*state.borrow(), State::Restarting(_))
-            .then_some("if the brokers refuse the logins of the services, run milena security grant");
+            .then_some("if the brokers reject the credentials of the services, run milena security grant");
         tracing::warn!(reason, help, pause_ms = pause.as_millis(), "{} is started again", launch.title);
         drop(
             control.stopped.wait_timeout_while(control.process.lock(), pause, |process| !process.is_stopping),

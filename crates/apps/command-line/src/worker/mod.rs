@@ -29,7 +29,7 @@ pub struct ConnectArguments {
     #[arg(value_name = "CONNECTOR-FILE", value_hint = ValueHint::FilePath)]
     pub(crate) connectors: Vec<PathBuf>,
 
-    /// Brokers for the first connection, separated by commas [default: those of --config, else 127.0.0.1:9092].
+    /// The bootstrap brokers, separated by commas [default: those of --config, else 127.0.0.1:9092].
     #[arg(short, long, value_name = "HOST:PORT")]
     pub(crate) bootstrap_server: Option<String>,
 
@@ -41,7 +41,7 @@ pub struct ConnectArguments {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) config: Option<PathBuf>,
 
-    /// Set a key, and override the file of --config; may be repeated.
+    /// Set a property, overriding the file of --config; may be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub(crate) overrides: Vec<String>,
 }
@@ -49,7 +49,7 @@ pub struct ConnectArguments {
 /// Options of `milena amqp`. The server checks their values.
 #[derive(Args, Clone, Debug, Default)]
 pub struct AmqpArguments {
-    /// Brokers for the first connection, separated by commas [default: those of --config, else localhost:9092].
+    /// The bootstrap brokers, separated by commas [default: those of --config, else localhost:9092].
     #[arg(short, long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
 
@@ -61,7 +61,7 @@ pub struct AmqpArguments {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     config: Option<PathBuf>,
 
-    /// Set a key, and override the file of --config; may be repeated.
+    /// Set a property, overriding the file of --config; may be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     overrides: Vec<String>,
 }

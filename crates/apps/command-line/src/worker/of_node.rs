@@ -134,10 +134,10 @@ impl NodeWorker {
         if config.protocol(&way_in.listener).uses_sasl() {
             if own.file.is_none() && !(kind.takes_variables && terminal::service_variables().is_some()) {
                 let reason = format!(
-                    "the brokers require a login, so {title} needs a user of its own in the file of milena.{name}.config"
+                    "the brokers require authentication, so {title} needs a user of its own in the file of milena.{name}.config"
                 );
                 return Err(Failure::usage("config-conflict", reason).with(
-                    "milena security create writes such files: put NAME.services beside NAME.properties",
+                    "milena security create writes such files: put NAME.services next to NAME.properties",
                 ));
             }
             add("--override", "milena.logins=always".into());

@@ -19,9 +19,9 @@ pub enum AclVerb {
     /// List ACLs
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
-    /// Allow a user, or a group of users, to do something
+    /// Allow operations for a user or a group of users
     Allow(add::AddArguments),
-    /// Deny a user, or a group of users, something, whatever other ACLs allow
+    /// Deny operations to a user or a group of users, even if other ACLs allow them
     Deny(add::AddArguments),
     /// Delete ACLs of a user
     #[command(visible_alias = "rm")]

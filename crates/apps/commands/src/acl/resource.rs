@@ -33,7 +33,7 @@ pub struct ResourceArguments {
     #[arg(id = "of_cluster", long = "cluster", group = "resource")]
     pub cluster: bool,
 
-    /// The names are prefixes: the ACL is for every name that begins with one of them.
+    /// The names are prefixes: the ACL is for every name that starts with one of them.
     #[arg(long, requires = "resource")]
     pub prefix: bool,
 }

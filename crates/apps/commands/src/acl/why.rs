@@ -32,7 +32,7 @@ pub struct WhyArguments {
     #[command(flatten)]
     pub resources: ResourceArguments,
 
-    /// Groups of users that the login has from its OAuth token or certificate [default: unknown, as with a password].
+    /// The user's groups from its OAuth token or certificate [default: unknown, as with a password].
     #[arg(long, value_name = "NAME", value_parser = principal::group)]
     pub member_of: Vec<Principal>,
 
@@ -104,7 +104,7 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
         let deciding: Vec<&str> = deciding.map(Principal::name).collect();
         if !deciding.is_empty() {
             reason = format!(
-                "{reason}; ACLs of groups change the answer for a member of {} (--member-of)",
+                "{reason}; ACLs of groups change the result for a member of {} (--member-of)",
                 deciding.join(" or ")
             );
         }

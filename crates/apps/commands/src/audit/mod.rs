@@ -31,7 +31,7 @@ pub struct AuditArguments {
     #[arg(long, value_name = "KINDS", value_parser = Kinds::parse)]
     kind: Option<Kinds>,
 
-    /// Only refusals and failed logins.
+    /// Only denied requests and failed authentications.
     #[arg(long)]
     refused: bool,
 
@@ -51,7 +51,7 @@ pub struct AuditArguments {
     #[arg(long, value_name = "NUMBER")]
     within: Option<u32>,
 
-    /// Go on, and print each new event; with -o json, as its line in the trail.
+    /// Keep running, and print each new event; with -o json, as its line in the trail.
     #[arg(short, long, conflicts_with = "until")]
     follow: bool,
 
@@ -59,7 +59,7 @@ pub struct AuditArguments {
     #[arg(long, value_name = "TOPIC", add = completion::topics())]
     topic: Option<String>,
 
-    /// Read this file of milena.audit.file, and ask no cluster.
+    /// Read this file of milena.audit.file, without contacting a cluster.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["topic", "follow", "within"])]
     file: Option<PathBuf>,
 

@@ -68,7 +68,7 @@ pub(super) async fn show_topic(
             let line = record.value.filter(|line| line.len() < LINE_BYTES_MAX).unwrap_or_default();
             if record.offset == 0 && Entry::parse(&line).is_some_and(|it| it.event.request != "started") {
                 caller.warn(format!(
-                    "{topic} lacks the start of the trail; if it was deleted, a node's log says by whom"
+                    "{topic} is missing the start of the trail; if it was deleted, a node's log says by whom"
                 ));
             }
             selection.add(&line, arguments);

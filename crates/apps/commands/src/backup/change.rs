@@ -23,7 +23,7 @@ pub(super) async fn erase(
     };
     let plan = run(Effect::ValidateOnly).await?;
     let amount = |objects, bytes| format!("{}, {}", words::counted(objects, "object"), words::bytes(bytes));
-    let action = format!("erase {topic} from the backup for good ({})", amount(plan.objects, plan.bytes));
+    let action = format!("erase {topic} from the backup permanently ({})", amount(plan.objects, plan.bytes));
     let (done, outcome) = match is_confirmed(&plan.notes, &action, arguments, caller)? {
         true => (run(Effect::Apply).await?, "erased"),
         false => (plan.clone(), "would be erased"),

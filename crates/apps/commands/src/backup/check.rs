@@ -33,7 +33,9 @@ impl Backup {
                     (self.losses, self.check_error, is_checked) = (found.losses, None, true);
                 }
                 Err(error) if error.code() == Some(ErrorCode::UnsupportedVersion) => {
-                    caller.advise("the store was not checked, because the broker is an older Milena");
+                    caller.advise(
+                        "object storage was not checked, because the broker runs an older version of Milena",
+                    );
                     self.partitions.values_mut().flatten().for_each(|seen| seen.lacking = Some(0));
                     return Ok(());
                 }

@@ -40,24 +40,24 @@ pub struct BackupArguments {
     #[arg(conflicts_with_all = ["verify", "change", "yes", "dry_run"])]
     pub wait: Duration,
 
-    /// Exit with 1 if anything is left out, such as the records of local topics.
+    /// Exit with 1 if anything is omitted, such as the records of local topics.
     #[arg(long, conflicts_with_all = ["verify", "change", "yes", "dry_run"])]
     pub require_all: bool,
 
-    /// Save nothing, but read the whole backup. Exit with 1 if an object is missing or damaged.
+    /// Save nothing, but read the whole backup. Exit with 1 if an object is missing or corrupt.
     #[arg(long, conflicts_with_all = ["change", "yes", "dry_run"])]
     pub verify: bool,
 
-    /// Erase a topic from the backup for good. It has to be deleted, or no longer in milena.backup.topics.
+    /// Erase a topic from the backup permanently. It has to be deleted, or no longer in milena.backup.topics.
     #[arg(long, value_name = "TOPIC", group = "change")]
     pub erase: Option<String>,
 
-    /// Erase what another cluster has saved in this store. Refused while that cluster runs.
+    /// Erase what another cluster has saved in this object storage. Rejected while that cluster runs.
     #[arg(long, value_name = "ID", requires = "erase")]
     #[arg(conflicts_with_all = ["wait", "require_all", "verify", "take_over"])]
     pub source: Option<Uuid>,
 
-    /// Make this cluster the owner of its objects in the store again, after a start from an older disk.
+    /// Make this cluster the owner of its objects in object storage again, after a start from an older disk.
     #[arg(long, group = "change")]
     pub take_over: bool,
 

@@ -60,15 +60,18 @@ fn defects(backup: &Backup) -> Vec<String> {
         (some_of(backup.names_in(&waiting)), some_of(backup.names_in(&[State::Missing])));
     let mut defects = Vec::new();
     if !unsaved.is_empty() {
-        defects
-            .push(format!("the store may lack records of {unsaved}; milena why partition says what waits"));
+        defects.push(format!(
+            "object storage may be missing records of {unsaved}; milena why partition says what waits"
+        ));
     }
     if !missing.is_empty() {
         defects.push(format!(
-            "records of {missing} are missing in the store; put the objects back, and look for a rule of the bucket that deletes or moves them"
+            "records of {missing} are missing in object storage; put the objects back, and look for a rule of the bucket that deletes or moves them"
         ));
     }
-    defects.extend(backup.check_error.iter().map(|error| format!("the store could not be checked: {error}")));
+    defects.extend(
+        backup.check_error.iter().map(|error| format!("object storage could not be checked: {error}")),
+    );
     defects
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn missing_records(report: &RestoreReport) -> Shortfall {
             .push(format!("the catalog lacks the end of {unknown}, so it is unknown what is missing there"));
     }
     if !left_out.is_empty() {
-        losses.push(format!("topics in the store are left out: {}", some_of(left_out)));
+        losses.push(format!("topics in object storage are skipped: {}", some_of(left_out)));
     }
     Shortfall::from_iter(losses)
 }

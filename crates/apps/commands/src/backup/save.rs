@@ -55,7 +55,7 @@ pub(super) async fn save(admin: &Admin, caller: &Caller<'_>, patience: Duration)
     }
     if !lost.is_empty() {
         caller.warn(format!(
-            "the store has lost records of {}; those that the leaders still have are saved again",
+            "object storage has lost records of {}; those that the leaders still have are saved again",
             some_of(&lost)
         ));
         admin.archive_anew(&lost).await?;

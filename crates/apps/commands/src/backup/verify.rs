@@ -29,7 +29,7 @@ pub(super) async fn verify(admin: &Admin, ask: &AskArguments, caller: &Caller<'_
     let steps = Steps::default();
     let found = admin.verify_backup(&|step| steps.tell(step)).await.map_err(backup_failure)?;
     let catalog_ms = found.catalog_ms.ok_or_else(|| {
-        Failure::runtime("backup", "the store has no catalog of this cluster; milena backup writes one")
+        Failure::runtime("backup", "object storage has no catalog of this cluster; milena backup writes one")
     })?;
     let report = Value::object([
         ("catalog_ms", Value::time_ms(catalog_ms)),
@@ -52,7 +52,7 @@ pub(super) async fn verify(admin: &Admin, ask: &AskArguments, caller: &Caller<'_
         false => Err(Failure::runtime(
             "backup",
             format!(
-                "the backup is damaged: {}. Put the objects back; or move damaged packs away, and run milena backup, which archives existing topics again",
+                "the backup is corrupt: {}. Put the objects back; or move corrupt packs away, and run milena backup, which archives existing topics again",
                 losses.join("; ")
             ),
         )),

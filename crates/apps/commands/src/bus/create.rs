@@ -21,15 +21,15 @@ pub struct CreateArguments {
     #[arg(value_parser = parse_name)]
     bus: String,
 
-    /// The partitions of a new topic [default: that of the brokers].
+    /// The partitions of a new topic [default: the broker default].
     #[arg(short, long, value_name = "NUMBER")]
     partitions: Option<i64>,
 
-    /// How long a new topic keeps events for replays, such as 30d [default: that of the brokers].
+    /// How long a new topic keeps events for replays, such as 30d [default: the broker default].
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     retention: Option<Duration>,
 
-    /// A text for people.
+    /// A free-form description.
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
 

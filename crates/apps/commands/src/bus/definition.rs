@@ -16,12 +16,12 @@ const FILE_BYTES_MAX: usize = 1 << 20;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Events")]
 pub struct SelectionArguments {
-    /// Only events that match this pattern of Amazon EventBridge, such as '{"data":{"total":[{"numeric":[">",100]}]}}'; @FILE
+    /// Only events that match this Amazon EventBridge pattern, such as '{"data":{"total":[{"numeric":[">",100]}]}}'; @FILE
     /// reads it from a file.
     #[arg(long, value_name = "JSON")]
     pattern: Option<String>,
 
-    /// Only events for which this expression in CEL is true, such as 'event.data.paid < event.data.total'; @FILE reads it from a
+    /// Only events for which this CEL expression is true, such as 'event.data.paid < event.data.total'; @FILE reads it from a
     /// file.
     #[arg(long, value_name = "CEL")]
     condition: Option<String>,
@@ -31,7 +31,7 @@ pub struct SelectionArguments {
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Transform")]
 pub(crate) struct TransformArguments {
-    /// Make this JSON of each event; @FILE reads it from a file.
+    /// Replace each event with this JSON; @FILE reads it from a file.
     #[arg(long, value_name = "JSON", group = "transform")]
     input: Option<String>,
 
@@ -47,7 +47,7 @@ pub(crate) struct TransformArguments {
     #[arg(long = "variable", value_name = "NAME=PATH", value_parser = key_value::parse)]
     pub(crate) variables: Vec<(String, String)>,
 
-    /// In a template of JSON, write "" in place of null for a variable without a value.
+    /// In a JSON template, write "" in place of null for a variable without a value.
     #[arg(long)]
     pub(crate) empty_if_missing: bool,
 }
@@ -118,7 +118,7 @@ fn text(argument: Option<&str>, caller: &Caller<'_>) -> Result<Option<String>, F
     match (argument.and_then(|it| it.strip_prefix('@')), caller) {
         (None, _) => Ok(argument.map(str::to_owned)),
         (Some(_), Caller::Program(_)) => {
-            Err(Failure::usage("rule", "a pattern, a condition or a template cannot begin with @"))
+            Err(Failure::usage("rule", "a pattern, a condition or a template cannot start with @"))
         }
         (Some(path), Caller::Shell) => Ok(Some(
             input::whole_text(Path::new(path), FILE_BYTES_MAX)?.trim_end_matches(['\r', '\n']).into(),

@@ -30,10 +30,10 @@ use crate::connector::session::{self, Verb};
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum BusVerb {
-    /// List buses with the states of their routers, and what waits
+    /// List buses with the states of their routers, and their backlogs
     #[command(visible_alias = "ls")]
     List(Reading),
-    /// Show the router of a bus, and what waits
+    /// Show the router of a bus, and its backlog
     #[command(alias = "get")]
     Describe(BusArguments),
     /// Create a bus, and its topic if that is missing
@@ -43,13 +43,13 @@ pub enum BusVerb {
     Delete(delete::DeleteArguments),
     /// Send the events of standard input, or of files, to a bus
     Publish(publish::PublishArguments),
-    /// List the addresses at which a bus takes signed webhooks
+    /// List the URLs at which a bus accepts signed webhooks
     Sources(BusArguments),
-    /// Let a bus take the signed webhooks of another service
+    /// Let a bus accept signed webhooks from another service
     CreateSource(sources::CreateArguments),
     /// Delete a source and its secret
     DeleteSource(PartArguments),
-    /// Give earlier events to today's rules, and show the progress
+    /// Replay earlier events through the current rules, and show the progress
     Replay(replay::ReplayArguments),
     /// List the replays of a bus
     Replays(BusArguments),

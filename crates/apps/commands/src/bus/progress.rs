@@ -20,7 +20,7 @@ const STEP: Duration = Duration::from_secs(2);
 
 #[derive(Args, Clone, Debug)]
 pub(crate) struct PaceArguments {
-    /// The most events in a second [default: 1000].
+    /// The maximum number of events per second [default: 1000].
     #[arg(long, value_name = "NUMBER", value_parser = parse_rate)]
     rate: Option<String>,
 
@@ -80,7 +80,7 @@ async fn wait(caller: &Caller<'_>, bus: &Bus<'_>, name: &str, replay: &mut Json)
             if router_state(&report) != RUNNING
                 || report.get("router").is_some_and(|it| !text(it, "trace").is_empty())
             {
-                let reason = format!("the router does not go on: see milena why bus {}", bus.name);
+                let reason = format!("the router is not making progress: see milena why bus {}", bus.name);
                 return Err(Failure::new(FailureClass::Unanswered, "incomplete-replay", reason));
             }
             moved = Instant::now();

@@ -26,7 +26,7 @@ pub struct PublishArguments {
     #[arg(value_parser = parse_name)]
     bus: String,
 
-    /// Files of at most 16 MiB with CloudEvents as JSON, one after the other or in an array; - is standard input. An event needs
+    /// Files of at most 16 MiB with CloudEvents as JSON, concatenated or in an array; - is standard input. An event needs
     /// only its type.
     #[arg(value_name = "FILE", default_value = "-", value_hint = ValueHint::FilePath)]
     files: Vec<PathBuf>,

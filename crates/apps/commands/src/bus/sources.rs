@@ -75,7 +75,7 @@ pub(super) async fn delete(arguments: &PartArguments, session: Session<'_>) -> R
     kind_of(&bus, name).await?.ok_or_else(|| missing(format!("the source {name}")))?;
     session
         .caller
-        .warn(format!("this deletes the secret of {name}, and the webhooks of its sender are then refused"));
+        .warn(format!("this deletes the secret of {name}, and the webhooks of its sender are then rejected"));
     if !how.change.dry_run {
         bus.send(Method::DELETE, &format!("/sources/{name}"), String::new()).await?;
     }

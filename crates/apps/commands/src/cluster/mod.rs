@@ -23,7 +23,7 @@ pub enum ClusterVerb {
     Status(status::StatusArguments),
     /// Show what would be unavailable if a node stopped now; the exit code is 0 if nothing would
     CanRestart(can_restart::CanRestartArguments),
-    /// Restart the nodes in turn, each when clients do not notice it
+    /// Restart the nodes one at a time, each when clients will not be affected
     Restart(restart::RestartArguments),
     /// Show which nodes store the cluster's metadata, and how far they are behind
     Quorum(quorum::QuorumArguments),

@@ -31,7 +31,7 @@ pub struct RestartArguments {
     #[arg(value_name = "NODE", add = completion::nodes())]
     pub nodes: Vec<i32>,
 
-    /// What restarts one node, run by the shell: {node} is its id, {host} the host that it advertises, and {port} the port.
+    /// The shell command that restarts one node: {node} is its id, {host} the host that it advertises, and {port} the port.
     /// Example: 'ssh {host} systemctl restart milena'.
     #[arg(long, value_name = "COMMAND")]
     pub command: String,

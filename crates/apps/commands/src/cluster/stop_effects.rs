@@ -89,7 +89,7 @@ fn on_partition(
         left if left < needed => {
             let minimum = match topic.has_known_minimum {
                 true => format!("is {needed}"),
-                false => "cannot be read: this needs the right DESCRIBE_CONFIGS".to_owned(),
+                false => "cannot be read: this needs the DESCRIBE_CONFIGS permission".to_owned(),
             };
             let reason = format!(
                 "{} in sync, and min.insync.replicas {minimum}",

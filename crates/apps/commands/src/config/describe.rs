@@ -29,11 +29,11 @@ pub struct DescribeArguments {
     #[arg(add = completion::resources())]
     pub name: String,
 
-    /// Show only these keys [default: those that differ from their defaults].
+    /// Show only these properties [default: those that differ from their defaults].
     #[arg(add = completion::resource_keys())]
     pub keys: Vec<String>,
 
-    /// Show every key.
+    /// Show every property.
     #[arg(short, long, conflicts_with = "keys")]
     pub all: bool,
 

@@ -25,12 +25,12 @@ const LINES: &[(&str, &str)] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct ExplainArguments {
-    /// Keys of brokers, topics, groups or client metrics subscriptions, written as in server.properties or as
-    /// KAFKA_ variables.
+    /// Properties of brokers, topics, groups or client metrics subscriptions, written as in server.properties
+    /// or as KAFKA_ variables.
     #[arg(required = true, value_name = "KEY", add = completion::every_key())]
     pub keys: Vec<String>,
 
-    /// How the answer is printed.
+    /// How the result is printed.
     #[command(flatten)]
     pub output: OutputArguments,
 }
@@ -47,7 +47,7 @@ fn entries(name: &str) -> Result<Vec<Value>, Failure> {
     let of_listener = NodeKey::of_listener(&key);
     let keys = KnownKey::named(of_listener.map_or(key.as_str(), |(_, base)| base));
     if keys.is_empty() && is_of_clients(&key) {
-        let message = format!("{key} is a key of Kafka's clients, not of brokers or topics");
+        let message = format!("{key} is a Kafka client property, not a broker or topic property");
         return Err(Failure::not_found("unknown-key", message));
     }
     if keys.is_empty() {
@@ -189,7 +189,7 @@ mod tests {
         assert_eq!(message("wibble"), "error[unknown-key]: Kafka has no key wibble");
         assert_eq!(
             message("acks"),
-            "error[unknown-key]: acks is a key of Kafka's clients, not of brokers or topics"
+            "error[unknown-key]: acks is a Kafka client property, not a broker or topic property"
         );
     }
 }

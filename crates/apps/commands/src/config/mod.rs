@@ -15,18 +15,18 @@ use terminal::failure::Failure;
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum ConfigVerb {
-    /// Show the keys of a resource, and the sources of their values
+    /// Show the configuration properties of a resource, and the sources of their values
     #[command(alias = "get")]
     Describe(describe::DescribeArguments),
-    /// Set keys
+    /// Set configuration properties
     Set(set::SetArguments),
-    /// Reset keys to their defaults
+    /// Reset configuration properties to their defaults
     Unset(unset::UnsetArguments),
-    /// Show which keys of two resources have different values
+    /// Show which properties of two resources have different values
     ///
     /// Keys that identify a broker are left out: ids, listeners, racks and directories.
     Diff(diff::DiffArguments),
-    /// Describe a key, without a cluster
+    /// Describe a configuration property, without a cluster
     Explain(explain::ExplainArguments),
 }
 

@@ -19,7 +19,7 @@ pub struct SetArguments {
     #[arg(add = completion::resources())]
     pub name: String,
 
-    /// The keys and their values; for lists, KEY+=VALUE adds a value, and KEY-=VALUE removes one.
+    /// The properties and their values; for lists, KEY+=VALUE adds a value, and KEY-=VALUE removes one.
     #[arg(
         required = true,
         value_name = "KEY=VALUE",

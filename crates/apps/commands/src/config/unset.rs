@@ -19,7 +19,7 @@ pub struct UnsetArguments {
     #[arg(add = completion::resources())]
     pub name: String,
 
-    /// The keys.
+    /// The properties.
     #[arg(required = true, value_name = "KEY", add = completion::alterable_keys(""))]
     pub keys: Vec<String>,
 

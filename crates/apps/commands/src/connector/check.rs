@@ -24,7 +24,7 @@ pub struct CheckArguments {
     #[arg(required = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub files: Vec<PathBuf>,
 
-    /// The settings of the worker that will run the connectors, for its converters, providers, plug-ins and directories.
+    /// The settings of the worker that will run the connectors, for its converters, providers, plugins and directories.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub worker: Option<PathBuf>,
 

@@ -18,7 +18,7 @@ pub struct DefinitionArguments {
     /// The connector [default: the name in the file].
     pub name: Option<String>,
 
-    /// Settings, which override those of the file.
+    /// Settings, which override the file.
     #[arg(value_name = "KEY=VALUE", value_parser = key_value::parse)]
     pub assignments: Vec<(String, String)>,
 
@@ -32,7 +32,7 @@ pub struct CreateArguments {
     #[command(flatten)]
     pub definition: DefinitionArguments,
 
-    /// Its first state [default: initial_state of the file, else running].
+    /// Its initial state [default: initial_state of the file, else running].
     #[arg(long, ignore_case = true)]
     pub state: Option<Target>,
 
@@ -73,7 +73,7 @@ pub(super) async fn create(arguments: &CreateArguments, session: Session<'_>) ->
     let having = plugins::having(&session.workers, class_of(&config)).await?;
     let [worker] = having[..] else {
         let urls = Vec::from_iter(having.iter().map(|it| it.url())).join(" and ");
-        return Err(Failure::usage("connect", format!("{urls} have the plug-in: choose one with --connect")));
+        return Err(Failure::usage("connect", format!("{urls} have the plugin: choose one with --connect")));
     };
     let worker = worker.hiding(&config).await?;
     validation::validate(&worker, &config, &Config::new(), session.caller).await?;

@@ -22,11 +22,11 @@ pub struct SinkArguments {
     #[arg(value_parser = parse_name)]
     pub name: String,
 
-    /// Only these letters, by their partition and offsets in the topic of dead letters: 0:17, 0:17-20, or 0:17- for all from there on.
+    /// Only these dead letters, by partition and offset in the dead-letter topic: 0:17, 0:17-20, or 0:17- for all from there on.
     #[arg(value_name = "LETTER")]
     pub letters: Vec<LetterRange>,
 
-    /// The topic of dead letters [default: the connector's errors.deadletterqueue.topic.name].
+    /// The dead-letter topic [default: the connector's errors.deadletterqueue.topic.name].
     #[arg(long, value_name = "TOPIC", add = completion::topics())]
     pub from: Option<String>,
 }
@@ -40,7 +40,7 @@ pub struct ListArguments {
     #[arg(long)]
     pub all: bool,
 
-    /// Stop after so many letters.
+    /// Stop after this many dead letters.
     #[arg(long, value_name = "NUMBER", default_value = "1000")]
     pub limit: NonZeroUsize,
 
@@ -60,14 +60,14 @@ pub struct SendArguments {
     #[command(flatten)]
     pub which: SinkArguments,
 
-    /// All letters of the connector that wait.
+    /// All pending dead letters of the connector.
     #[arg(long)]
     pub all: bool,
 
     #[command(flatten)]
     pub route: RouteArguments,
 
-    /// Also if the topic is compacted, or the connector has committed no offset there; and also copies of records that were
+    /// Send even if the topic is compacted, or the connector has committed no offset there; also send copies of records that were
     /// compacted or not committed.
     #[arg(long)]
     pub force: bool,

@@ -30,15 +30,15 @@ pub(super) fn stage(
         };
     };
     match new.connector.state.as_str() {
-        UNASSIGNED => Err("the destination has not yet given it to a worker: try again"),
-        _ if old.connector.state == UNASSIGNED => Err("its Connect cluster rebalances: try again"),
+        UNASSIGNED => Err("the destination has not yet given it to a worker: retry"),
+        _ if old.connector.state == UNASSIGNED => Err("its Connect cluster is rebalancing: retry"),
         // The deletion of the old connector would delete the only one.
         _ if old.connector.worker_id == new.connector.worker_id => {
             Err("both addresses name the same worker for it, so they seem to be one Connect cluster")
         }
         STOPPED => Ok(Stage::HandOver),
         _ if old.has_reached(Target::Stopped) => Ok(Stage::Confirm),
-        _ => Err("it is active at both addresses: stop the one whose offsets shall be given up"),
+        _ => Err("it is active at both addresses: stop the one whose offsets you want to discard"),
     }
 }
 

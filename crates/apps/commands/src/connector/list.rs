@@ -26,7 +26,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// Only connectors whose names contain this text, or match it if it has * or ?.
+    /// Only connectors whose names contain this string, or match it as a pattern with * or ?.
     #[arg(value_name = "TEXT")]
     pub pattern: Option<String>,
 

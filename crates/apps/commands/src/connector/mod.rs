@@ -43,9 +43,9 @@ pub enum ConnectorVerb {
     Describe(NameArguments),
     /// Create a connector, and wait until it runs
     Create(create::CreateArguments),
-    /// Let a worker check the settings of a connector
+    /// Validate the settings of a connector on a worker
     Validate(create::ValidateArguments),
-    /// Tell without a cluster which files of connectors and workers will run
+    /// Check offline which connector and worker configuration files will run
     Check(check::CheckArguments),
     /// Change the settings of a connector
     Set(set::SetArguments),
@@ -53,7 +53,7 @@ pub enum ConnectorVerb {
     Pause(state::NamesArguments),
     /// Resume paused or stopped connectors
     Resume(state::NamesArguments),
-    /// Stop connectors, and end their tasks
+    /// Stop connectors, and shut down their tasks
     Stop(state::NamesArguments),
     /// Restart connectors and their tasks
     Restart(state::RestartArguments),
@@ -62,15 +62,15 @@ pub enum ConnectorVerb {
     Delete(state::DeleteArguments),
     /// Show the offsets of a connector, or change those of a stopped one
     Offsets(offsets::OffsetsArguments),
-    /// Let a source for PostgreSQL, MySQL or MariaDB read tables again, while it streams
+    /// Snapshot tables again while a PostgreSQL, MySQL or MariaDB source keeps streaming
     Snapshot(snapshot::SnapshotArguments),
     /// Move a connector with its offsets to another Connect cluster
     Move(move_to::MoveArguments),
-    /// List the records that a sink has given up
+    /// List the records that a sink has dead-lettered
     DeadLetters(dead_letters::ListArguments),
-    /// Write the records that a sink has given up to their partitions again
+    /// Send a sink's dead letters back to their partitions
     SendBack(dead_letters::SendArguments),
-    /// List the plug-ins of the workers, or the settings of one
+    /// List the plugins of the workers, or the settings of one
     #[command(alias = "plug-ins")]
     Plugins(plugins::PluginsArguments),
 }

@@ -33,7 +33,7 @@ pub struct OffsetsArguments {
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub file: Option<PathBuf>,
 
-    /// Remove all offsets, so that the connector begins like a new one.
+    /// Remove all offsets, so that the connector starts from scratch.
     #[arg(long, conflicts_with = "file")]
     pub reset: bool,
 

@@ -28,7 +28,7 @@ const KEYS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct PluginsArguments {
-    /// Show the settings of this plug-in; -o wide adds their meanings.
+    /// Show the settings of this plugin; -o wide adds their descriptions.
     pub class: Option<String>,
 
     /// Also list transforms, predicates and converters.
@@ -46,10 +46,9 @@ pub(super) async fn plugins(arguments: &PluginsArguments, session: Session<'_>) 
     if let Some(class) = &arguments.class {
         let having = having(&session.workers, class).await?;
         if having.len() > 1 {
-            session.caller.advise(format_args!(
-                "this is the plug-in at {}; --connect chooses another",
-                having[0].url()
-            ));
+            session
+                .caller
+                .advise(format_args!("this is the plugin at {}; --connect chooses another", having[0].url()));
         }
         return session.show(Report::many(having[0].keys(class).await?, View::Table(KEYS)));
     }

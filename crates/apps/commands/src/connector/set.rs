@@ -39,7 +39,8 @@ pub struct SetArguments {
     #[arg(long, value_name = "KEY")]
     pub unset: Vec<String>,
 
-    /// Replace all settings by those of a file; - for standard input. Values that describe has hidden stay as they are.
+    /// Replace all settings with the contents of a file; - for standard input. Values that describe has hidden stay as
+    /// they are.
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub file: Option<PathBuf>,
 

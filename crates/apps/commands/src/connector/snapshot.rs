@@ -32,11 +32,11 @@ pub struct SnapshotArguments {
     #[arg(value_name = "TABLE", required_unless_present = "stop")]
     pub tables: Vec<String>,
 
-    /// Only the rows for which this condition in SQL holds.
+    /// Only the rows that match this SQL condition.
     #[arg(long, value_name = "SQL", conflicts_with = "stop")]
     pub condition: Option<String>,
 
-    /// End the snapshots of these tables, or of all.
+    /// Stop the snapshots of these tables, or of all tables.
     #[arg(long)]
     pub stop: bool,
 

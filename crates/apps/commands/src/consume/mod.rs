@@ -32,7 +32,7 @@ use crate::bus::definition::SelectionArguments;
 #[derive(Args, Clone, Debug)]
 #[command(group(clap::ArgGroup::new("table").multiple(true)))]
 pub struct ConsumeArguments {
-    /// The topics; * stands for any characters of a name, and ? for one.
+    /// The topics; * matches any characters, and ? matches one.
     #[arg(value_name = "TOPIC", required_unless_present = "named_topics", add = completion::topics())]
     pub topics: Vec<String>,
 
@@ -71,8 +71,8 @@ pub struct ConsumeArguments {
     #[arg(short, long, value_name = "GROUP", add = completion::groups(), conflicts_with_all = ["offset", "partitions"], help_heading = "Group")]
     pub group: Option<String>,
 
-    /// Work on a queue as a member of this share group (KIP-932): each record goes to one member, and is accepted when it is printed.
-    /// The group's share.auto.offset.reset says where a new group starts.
+    /// Consume as a member of this share group (KIP-932): each record goes to one member, and is accepted when it is printed.
+    /// The group's share.auto.offset.reset determines where a new group starts.
     #[arg(long, value_name = "GROUP", add = completion::groups(), conflicts_with_all = share::CONFLICTS, help_heading = "Group")]
     pub share: Option<String>,
 
@@ -104,13 +104,13 @@ pub struct ConsumeArguments {
     #[arg(long, help_heading = "Output")]
     pub print_key: bool,
 
-    /// The text between key and value; \t is a tab.
+    /// The separator between key and value; \t is a tab.
     #[arg(short = 'K', long, value_name = "TEXT", default_value = "\\t", help_heading = "Output")]
     pub key_separator: String,
 
     /// Print each record in this format: %s value, %k key, %t topic, %p partition, %o offset, %T timestamp,
     /// %h headers, %S and %K length of value and key in bytes; %s{hex} and %s{base64} for binary values; \n
-    /// line break, \t tab. docs/commands.md lists the other letters of kcat and rpk.
+    /// line break, \t tab. docs/commands.md lists the other format specifiers of kcat and rpk.
     #[arg(short, long, conflicts_with_all = ["print_key", "key_separator"], value_parser = RecordFormat::parse, help_heading = "Output")]
     pub format: Option<RecordFormat>,
 
@@ -118,13 +118,13 @@ pub struct ConsumeArguments {
     #[arg(short = 'J', long, conflicts_with_all = ["format", "print_key", "key_separator"], help_heading = "Output")]
     pub json: bool,
 
-    /// Print a table that spreadsheets can open (CSV), with a header and one row for each record. If the values are JSON objects,
-    /// their fields are the columns; otherwise the columns are key and value. A text that a spreadsheet would run as a formula, or
-    /// change as it would 007, gets an apostrophe in front.
+    /// Print CSV for spreadsheets, with a header and one row for each record. If the values are JSON objects,
+    /// their fields are the columns; otherwise the columns are key and value. A string that a spreadsheet would run as a formula or
+    /// alter (such as 007) is prefixed with an apostrophe.
     #[arg(long, group = "table", conflicts_with_all = ["format", "print_key", "key_separator", "json"], help_heading = "Output")]
     pub csv: bool,
 
-    /// The same as --csv, for programs: every cell has its exact bytes.
+    /// The same as --csv, for applications: every cell has its exact bytes.
     #[arg(long, group = "table", conflicts_with_all = ["format", "print_key", "key_separator", "json"], help_heading = "Output")]
     pub csv_exact: bool,
 
@@ -141,7 +141,7 @@ pub struct ConsumeArguments {
     #[arg(long, help_heading = "Output")]
     pub decode: bool,
 
-    /// With --decode: print the JSON encoding of Avro's specification, in which decimals are bytes and unions name their branch.
+    /// With --decode: print Avro's JSON encoding, in which decimals are bytes and unions name their branch.
     #[arg(long, requires = "decode", help_heading = "Output")]
     pub avro_json: bool,
 
@@ -165,7 +165,7 @@ pub struct ConsumeArguments {
     #[arg(long, default_value = "read_committed", help_heading = "Records")]
     pub isolation_level: IsolationArgument,
 
-    /// Set a setting of Kafka's consumer, such as max.poll.records=10; may be repeated.
+    /// Set a Kafka consumer property, such as max.poll.records=10; may be repeated.
     #[arg(short = 'X', long = "setting", value_name = "KEY=VALUE", value_parser = key_value::parse, help_heading = "Cluster")]
     pub settings: Vec<(String, String)>,
 

@@ -11,7 +11,7 @@ const COLUMNS: &[Column] =
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// How the answer is printed.
+    /// How the result is printed.
     #[command(flatten)]
     pub output: OutputArguments,
 }

@@ -22,17 +22,18 @@ pub struct SetArguments {
     #[arg(add = completion::contexts())]
     pub name: String,
 
-    /// Brokers for the first connection, separated by commas. Without this option, the context keeps its brokers.
+    /// The bootstrap brokers, separated by commas. Without this option, the context keeps its brokers.
     ///
-    /// What is not named stays as it is, unless the context gets other brokers: the logins of one cluster must not go to another.
+    /// Anything not specified stays unchanged, unless the context gets other brokers: the logins of one cluster must not go to
+    /// another.
     #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub bootstrap_server: Vec<String>,
 
-    /// A properties file with settings of Kafka's clients, such as those for TLS and logins.
+    /// A Kafka client properties file, for example with TLS and authentication settings.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub command_config: Option<PathBuf>,
 
-    /// The schema registry; commas separate its nodes.
+    /// The schema registry URLs, separated by commas.
     #[arg(long, value_name = "URL", value_hint = ValueHint::Url)]
     pub registry: Option<String>,
 

@@ -14,7 +14,8 @@ use terminal::output::{Report, Value, View};
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {
-    /// Features and their levels; 0 disables a feature. That of metadata.version may be a release, such as 4.2.
+    /// Features and their levels; 0 disables a feature. The level of metadata.version may be a release, such as
+    /// 4.2.
     #[arg(
         required_unless_present = "release_version",
         value_name = "NAME=LEVEL",

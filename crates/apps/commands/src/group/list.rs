@@ -29,7 +29,8 @@ const STATES: [&str; 8] = [
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// Only groups whose names contain this text, or match it if it has * for any characters, or ? for one.
+    /// Only groups whose names contain this string, or match it as a pattern with * (any characters) or ?
+    /// (one).
     pub text: Option<String>,
 
     /// Only those in one of these states.

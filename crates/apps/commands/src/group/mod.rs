@@ -31,9 +31,9 @@ pub enum GroupVerb {
     DeleteOffsets(delete_offsets::DeleteOffsetsArguments),
     /// Show which records of a share group are locked or wait for another delivery
     InFlight(in_flight::InFlightArguments),
-    /// List the records that a share group has given up
+    /// List the records that a share group has dead-lettered
     DeadLetters(dead_letters::list::DeadLettersArguments),
-    /// Write the records that a share group has given up to their partitions again
+    /// Send a share group's dead letters back to their partitions
     SendBack(dead_letters::send_back::SendBackArguments),
 }
 

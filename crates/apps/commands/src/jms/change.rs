@@ -68,7 +68,7 @@ pub(super) fn delete(arguments: &ChangingArguments, caller: &Caller<'_>) -> Resu
         match admin.describe_topics(slice::from_ref(&topic)).await?.into_values().next().transpose() {
             Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
             _ if !is(&entry.destination, "is_trimmed") => {
-                caller.warn(format!("the topic {topic} stays, because the server has not created it; a new queue would begin with its oldest record"));
+                caller.warn(format!("the topic {topic} stays, because the server has not created it; a new queue would start with its oldest record"));
             }
             described => {
                 loss::warn_of_deletion(admin, caller, &Vec::from_iter(&described?)).await;

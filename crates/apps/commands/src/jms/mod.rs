@@ -15,10 +15,10 @@ pub enum JmsVerb {
     /// List queues, topics and subscriptions, with their backlogs
     #[command(visible_alias = "ls")]
     List(Reading),
-    /// Show the counts and the consumers of one of them
+    /// Show the counts and the consumers of a queue, topic or subscription
     #[command(alias = "get")]
     Describe(NameArguments),
-    /// Drop the waiting messages of a queue or a subscription; their records stay for Kafka's consumers
+    /// Drop the waiting messages of a queue or a subscription; their records stay for Kafka consumers
     Purge(ChangingArguments),
     /// Delete a durable subscription; or a queue or topic, with its records and subscriptions
     #[command(visible_alias = "rm")]

@@ -53,7 +53,7 @@ impl Answer {
     pub(super) fn accepted(self) -> Result<Value, Failure> {
         match self.status.is_success() {
             true => Ok(self.body),
-            false => Err(stopped(format!("Kubernetes refuses {}: {}", self.request, self.message()))),
+            false => Err(stopped(format!("Kubernetes rejects {}: {}", self.request, self.message()))),
         }
     }
 

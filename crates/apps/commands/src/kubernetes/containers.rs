@@ -107,7 +107,7 @@ pub(super) fn test(TestArguments { services, login }: &TestArguments) -> Result<
     let cluster = connect(login)?;
     for address in services {
         let connected = cluster.wait(connection::connect_tcp(address, Duration::from_secs(5)));
-        connected.map_err(|error| stopped(format!("no pod of {address} answers: {error}")))?;
+        connected.map_err(|error| stopped(format!("no pod of {address} responds: {error}")))?;
     }
     cluster.run("cluster status", &[])?;
     cluster.run("doctor", &[])

@@ -44,7 +44,7 @@ pub(super) fn holding(
         threads.spawn(move || {
             let ended = std::iter::repeat_with(|| renewals.recv_timeout(HELD_MAX)).find_map(Result::err);
             if ended == Some(RecvTimeoutError::Timeout) {
-                give_up(&stopped("the API server does not answer"));
+                give_up(&stopped("the API server does not respond"));
             }
         });
         let outcome = work();

@@ -37,7 +37,7 @@ impl Memory {
     pub(super) fn read(api: &Api, plan: &Plan) -> Result<Option<Self>, Failure> {
         let Some(found) = api.get(CONFIG_MAPS, &name(plan))? else { return Ok(None) };
         let memory: Self = serde_json::from_slice(text(&found, "/data/memory").as_bytes())
-            .map_err(|error| stopped(format!("the ConfigMap {} is damaged: {error}", name(plan))))?;
+            .map_err(|error| stopped(format!("the ConfigMap {} is corrupt: {error}", name(plan))))?;
         Ok(Some(Self { cluster_id: text(&found, "/data/cluster-id").to_owned(), ..memory }))
     }
 

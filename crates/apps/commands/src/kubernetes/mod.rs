@@ -48,24 +48,24 @@ use self::plan::Plan;
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum KubernetesVerb {
-    /// Before Helm changes its objects: check the values, make secrets, drain leaving brokers, enlarge volumes
+    /// Before Helm changes its objects: check the values, create secrets, drain departing brokers, expand volumes
     Prepare(PlanArguments),
     /// After Helm has changed its objects: restart outdated pods, fill new brokers, create topics, users and ACLs
     Apply(PlanArguments),
-    /// Replace the outdated pods of StatefulSets in turn, each when clients do not notice it
+    /// Replace the outdated pods of StatefulSets one at a time, each when clients will not be affected
     Restart(restart::RestartArguments),
     /// Before a node starts: write the settings that depend on its machine or its id
     Place(containers::PlaceArguments),
     /// Before a service starts: wait for the cluster, and give the service its user
     Grant(containers::GrantArguments),
-    /// Check that the cluster is healthy and that its services answer
+    /// Check that the cluster is healthy and that its services respond
     Test(containers::TestArguments),
 }
 
 /// The options of the chart's Jobs.
 #[derive(Args, Clone, Debug)]
 pub struct PlanArguments {
-    /// The JSON that the chart makes of its values.
+    /// The JSON that the chart generates from its values.
     #[arg(value_name = "FILE")]
     pub plan: PathBuf,
 }

@@ -104,7 +104,7 @@ fn expect_not_lost(secret: &Secret, has_nodes: bool) -> Result<(), Failure> {
     match has_nodes && !secret.exists() {
         false => Ok(()),
         true => Err(stopped(format!(
-            "the Secret {} is missing, and nodes run that would refuse a new one. Restore it; or stop all nodes with helm uninstall, \
+            "the Secret {} is missing, and running nodes would reject a new one. Restore it; or stop all nodes with helm uninstall, \
              which keeps their volumes, and install again",
             api::name(&secret.0)
         ))),

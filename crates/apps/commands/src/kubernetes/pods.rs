@@ -89,7 +89,7 @@ impl Wait {
             && self.faulty_since.get_or_insert_with(Instant::now).elapsed() > FAULT_MAX.min(self.patience);
         if is_hopeless || self.began.elapsed() > self.patience {
             return Err(stopped(format!(
-                "{reason}\nNo further pod is replaced. Mend the cause, and upgrade again or roll back"
+                "{reason}\nNo more pods are replaced. Fix the cause, and upgrade again or roll back"
             )));
         }
         // Numbers change all the time.
@@ -174,12 +174,12 @@ impl Pod {
         if self.object.is_null() {
             "its StatefulSet has not created it; the events of the StatefulSet say why".to_owned()
         } else if !self.stays() {
-            "its old process has not ended, or its machine does not answer".to_owned()
+            "its old process has not exited, or its machine does not respond".to_owned()
         } else if let Some(fault) = self.fault() {
             fault
         } else if self.is_running() {
             unreadiness(api, &self.object, "/readyz?replicas")
-                .unwrap_or_else(|| "its program starts, or its machine does not answer".to_owned())
+                .unwrap_or_else(|| "its process is starting, or its machine does not respond".to_owned())
         } else {
             let message = unmet.map(|it| text(it, "/message")).filter(|it| !it.is_empty());
             message.unwrap_or("its containers start").to_owned()

@@ -36,7 +36,7 @@ impl Secret {
     pub(super) fn missing(&self, key: &str) -> Option<String> {
         let name = api::name(&self.0);
         self.get(key).is_none().then(|| match self.exists() {
-            true => format!("the Secret {name} has no text under the key {key}"),
+            true => format!("the Secret {name} has no string under the key {key}"),
             false => format!("there is no Secret {name} in this namespace"),
         })
     }

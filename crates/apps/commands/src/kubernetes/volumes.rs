@@ -80,7 +80,7 @@ pub(super) fn release_sets(api: &Api, plan: &Plan) -> Result<(), Failure> {
             continue;
         }
         tell(format_args!(
-            "StatefulSet {} is created anew, while its pods run. Claims that exist keep their class, and never shrink",
+            "StatefulSet {} is recreated, while its pods run. Claims that exist keep their class, and never shrink",
             pool.name
         ));
         // The pods have no owner until the new StatefulSet adopts them. Those that are not in the plan have been drained.

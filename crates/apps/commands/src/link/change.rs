@@ -36,7 +36,7 @@ pub struct AlterArguments {
     /// The name of the link.
     pub name: String,
 
-    /// Remove a key; may be repeated.
+    /// Remove a property; may be repeated.
     #[arg(long, value_name = "KEY")]
     pub unset: Vec<String>,
 

@@ -67,7 +67,7 @@ pub(super) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result
         link.findings.extend(problems);
         caller.show(&change.ask, shown::plan(&link, "are being copied"))?;
         caller.advise(format_args!("milena link describe {name} shows the lag"));
-        without_problems(&link, "the link exists, and tries again by itself")
+        without_problems(&link, "the link exists, and retries automatically")
     })
 }
 
@@ -94,6 +94,6 @@ pub(super) async fn enable_feature(admin: &Admin, caller: &Caller<'_>) -> Result
         [(LINKING_FEATURE.to_owned(), FeatureUpdate { level: 1, direction: FeatureDirection::Upgrade })];
     let updated = admin.update_features(&update.into(), Effect::Apply).await?;
     Failure::of_all(missing::settle(admin, updated).await.1)?;
-    caller.note(format!("the feature {LINKING_FEATURE} is on now; until it is lowered, no node of Apache Kafka can join this cluster"));
+    caller.note(format!("the feature {LINKING_FEATURE} is on now; until it is lowered, no Apache Kafka node can join this cluster"));
     Ok(())
 }

@@ -18,9 +18,9 @@ use terminal::failure::Failure;
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum LinkVerb {
-    /// Show what a link would copy, what it cannot, and which rights are missing
+    /// Show what a link would copy, what it cannot, and which permissions are missing
     Check(create::CheckArguments),
-    /// Begin to copy topics, their settings and ACLs, and the offsets of groups
+    /// Start copying topics, their settings and ACLs, and the offsets of groups
     Create(create::CreateArguments),
     /// List links
     #[command(visible_alias = "ls")]
@@ -28,11 +28,11 @@ pub enum LinkVerb {
     /// Show the lag of each topic, the time left, and what is not copied
     #[command(alias = "get")]
     Describe(describe::DescribeArguments),
-    /// Change the patterns, the throttle or the login of a link
+    /// Change the patterns, the throttle or the credentials of a link
     Alter(change::AlterArguments),
     /// Stop copying for a while
     Pause(change::NameArguments),
-    /// Copy again, and try the failed topics again
+    /// Resume copying, and retry the failed topics
     Resume(change::ResumeArguments),
     /// Make the copies writable, once the source is quiet and nothing is missing
     Promote(stop::PromoteArguments),

@@ -22,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Args, Clone, Debug)]
 pub struct ReverseArguments {
-    /// The name of the new link. -b names the former source, and --from the cluster that has taken over.
+    /// The name of the new link. -b specifies the former source, and --from the cluster that has taken over.
     pub name: String,
 
     /// Confirm that the topics become read-only, that their records after the stop points move to stray directories, and that
@@ -30,7 +30,7 @@ pub struct ReverseArguments {
     #[arg(long)]
     pub yes: bool,
 
-    /// How long to wait until all replicas are cut.
+    /// How long to wait until all replicas are truncated.
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = duration::parse)]
     pub wait: Duration,
 
@@ -64,7 +64,7 @@ pub(super) fn reverse(arguments: &ReverseArguments, caller: &Caller<'_>) -> Resu
         while let Some(mirror) = link.mirrors.iter().find(|it| it.state == LinkState::Cutting.code()) {
             if Instant::now() > deadline {
                 let wait = mirrors::wait(mirror).unwrap_or("its replicas are at work");
-                return Err(Failure::runtime("link", format!("{} is not cut yet ({wait}); the cluster goes on by itself", mirror.topic)));
+                return Err(Failure::runtime("link", format!("{} is not cut yet ({wait}); the cluster continues automatically", mirror.topic)));
             }
             sleep(POLL_INTERVAL).await;
             link = ask(admin, LinkAction::Describe, named(name)).await?;

@@ -51,7 +51,7 @@ impl Registries {
     }
 
     async fn compare(&self, cluster_id: &str) -> Result<usize, (String, &'static str)> {
-        const CORRECT: &str = "correct --from-registry, or its login in --from-config";
+        const CORRECT: &str = "correct --from-registry, or its credentials in --from-config";
         let theirs = self
             .source
             .all_versions()
@@ -64,7 +64,7 @@ impl Registries {
             .and_then(Json::as_str)
             == Some(cluster_id)
         {
-            return Err(("the source's registry is that of this cluster".to_owned(), CORRECT));
+            return Err(("the source's registry is this cluster's own registry".to_owned(), CORRECT));
         }
         let ours = match async { self.own.clone()?.all_versions().await.map_err(failure) }.await {
             Ok(ours) => ours,
@@ -72,7 +72,7 @@ impl Registries {
             Err(failure) if failure.is_denied() => Vec::new(),
             Err(failure) => {
                 return Err((
-                    format!("no registry of this cluster answers: {failure}"),
+                    format!("no registry of this cluster responds: {failure}"),
                     "run milena registry, or name it with --registry",
                 ));
             }

@@ -14,7 +14,7 @@ pub struct SourceArguments {
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub from: Vec<String>,
 
-    /// A properties file with the settings of Kafka's clients for the source: TLS and the login. Its key stores are sent along.
+    /// A Kafka client properties file for the source, with TLS settings and credentials. Its keystores are sent with it.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub from_config: Option<PathBuf>,
 
@@ -30,7 +30,7 @@ pub struct SourceArguments {
     #[arg(long, value_name = "PATTERNS")]
     pub groups: Option<String>,
 
-    /// Set a key, such as topics.exclude=tmp-.* or bytes.per.second=50MB; may be repeated.
+    /// Set a property, such as topics.exclude=tmp-.* or bytes.per.second=50MB; may be repeated.
     #[arg(short = 'c', long = "config", value_name = "KEY=VALUE", value_parser = key_value::parse)]
     pub set: Vec<(String, String)>,
 }

@@ -24,7 +24,7 @@ pub struct PromoteArguments {
     /// The name of the link.
     pub name: String,
 
-    /// Only these topics; the link goes on with the others [default: all, and the link stops].
+    /// Only these topics; the link continues with the others [default: all, and the link stops].
     pub topics: Vec<String>,
 
     /// How long to wait until the copies are complete and writable.
@@ -67,7 +67,7 @@ pub(super) fn promote(arguments: &PromoteArguments, caller: &Caller<'_>) -> Resu
             }
             let lag =
                 mirrors::lag(&link.mirrors).map_or("an unknown number of".to_owned(), |lag| lag.to_string());
-            let step = format!("the mirrors lack {lag} offsets{}", waits(&link));
+            let step = format!("the mirrors are missing {lag} offsets{}", waits(&link));
             if change.dry_run || Instant::now() > deadline {
                 return Err(Failure::runtime("link", format!("{step}; nothing is promoted")));
             }
@@ -116,7 +116,7 @@ fn losses(link: &DescribedLink) -> Shortfall {
     let has_stopped = !link.mirrors.is_empty() && copied.clone().next().is_none();
     let mut losses = vec![match mirrors::lag(&link.mirrors) {
         _ if has_stopped => {
-            "the topics were made writable earlier, and lack all that the link had not copied by then"
+            "the topics were made writable earlier, and are missing everything that the link had not copied by then"
                 .to_owned()
         }
         Some(lag) => format!(
@@ -170,8 +170,10 @@ async fn until_writable(
             return Ok(link);
         }
         if Instant::now() > deadline {
-            let message =
-                format!("not every topic is writable yet{}; the cluster goes on by itself", waits(&link));
+            let message = format!(
+                "not every topic is writable yet{}; the cluster continues automatically",
+                waits(&link)
+            );
             return Err(Failure::runtime("link", message));
         }
         sleep(POLL_INTERVAL).await;

@@ -35,7 +35,7 @@ pub struct DisksArguments {
     #[arg(value_name = "ID", add = completion::nodes())]
     pub node: Option<i32>,
 
-    /// Cordon this data directory, and move its replicas to the broker's other ones, so that it can be taken out.
+    /// Cordon this data directory, and move its replicas to the broker's other ones, so that it can be removed.
     #[arg(long, value_name = "DIR", requires = "node")]
     pub empty: Vec<String>,
 

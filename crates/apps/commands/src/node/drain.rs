@@ -21,7 +21,7 @@ use super::default_factor;
 
 #[derive(Args, Clone, Debug)]
 pub struct DrainArguments {
-    /// The brokers that are to become empty. They may be down, if their partitions have other leaders.
+    /// The brokers to drain. They may be down, if their partitions have other leaders.
     #[arg(required = true, value_name = "ID", add = completion::nodes())]
     pub nodes: Vec<i32>,
 

@@ -18,8 +18,8 @@ pub struct UnregisterArguments {
     #[arg(value_name = "ID", add = completion::nodes())]
     pub node: i32,
 
-    /// Remove only the node's controller, and leave its broker. The last but one voter has to be removed while it
-    /// runs.
+    /// Remove only the node's controller, and leave its broker. The second-to-last voter has to be removed while
+    /// it runs.
     #[arg(long)]
     pub controller: bool,
 

@@ -30,7 +30,7 @@ pub(super) async fn elections(
     if !lossy.is_empty() {
         let size = holders::size_in_words(admin, &holdings, &lossy).await;
         caller.warn(format!(
-            "these partitions will be led by replicas that are not in sync: {}\nThe records that these replicas lack are lost, \
+            "these partitions will be led by replicas that are not in sync: {}\nRecords missing from these replicas are lost, \
              even if the former leader returns. In the worst case, that is all: {size}",
             some_of(leaders)
         ));

@@ -20,7 +20,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// The topics; * stands for any characters of a name, and ? for one [default: all].
+    /// The topics; * matches any characters, and ? matches one [default: all].
     #[arg(value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 

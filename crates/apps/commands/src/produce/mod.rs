@@ -34,7 +34,7 @@ pub struct ProduceArguments {
     #[arg(value_name = "TOPIC", required_unless_present = "named_topic", add = completion::topics())]
     pub topic: Option<String>,
 
-    /// Files with the records, one after the other; - is standard input [default: standard input].
+    /// Files with the records, read in order; - is standard input [default: standard input].
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
@@ -75,7 +75,7 @@ pub struct ProduceArguments {
     #[command(flatten)]
     pub delivery: DeliveryArguments,
 
-    /// Set a setting of Kafka's producer, such as linger.ms=100; may be repeated.
+    /// Set a Kafka producer property, such as linger.ms=100; may be repeated.
     #[arg(short = 'X', long = "setting", value_name = "KEY=VALUE", value_parser = key_value::parse, help_heading = "Delivery")]
     pub settings: Vec<(String, String)>,
 
@@ -92,12 +92,12 @@ pub struct ProduceArguments {
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Input")]
 pub struct InputArguments {
-    /// Split each line into key and value at the first occurrence of this text; \t is a tab. A line without
+    /// Split each line into key and value at the first occurrence of this string; \t is a tab. A line without
     /// it, or with nothing before it, has no key.
     #[arg(short = 'K', long, value_name = "TEXT")]
     pub key_separator: Option<String>,
 
-    /// Read JSON objects, one after the other or in an array. They are records as milena consume --json or kcat -J prints
+    /// Read JSON objects, concatenated or in an array. They are records as milena consume --json or kcat -J prints
     /// them, with key, value, headers and timestamp; or, if the first one has no such fields, the values of records.
     #[arg(short = 'J', long, group = "named_cells", conflicts_with_all = ["key_separator", "tombstones"])]
     pub json: bool,
@@ -106,7 +106,7 @@ pub struct InputArguments {
     #[arg(long, group = "named_cells", conflicts_with_all = ["key_separator", "tombstones", "json"])]
     pub json_values: bool,
 
-    /// Read a table with a header, as spreadsheets save it (CSV): each row becomes a JSON object with a text for each cell.
+    /// Read CSV with a header row: each row becomes a JSON object with a string for each cell.
     #[arg(long, group = "named_cells", conflicts_with_all = ["key_separator", "json", "json_values"])]
     pub csv: bool,
 
@@ -114,7 +114,7 @@ pub struct InputArguments {
     #[arg(long, value_name = "COLUMN", requires = "named_cells")]
     pub key_column: Option<String>,
 
-    /// With --csv or --json: send this column or field alone, as a text.
+    /// With --csv or --json: send only this column or field, as a string.
     #[arg(long, value_name = "COLUMN", requires = "named_cells")]
     pub value_column: Option<String>,
 
@@ -123,7 +123,7 @@ pub struct InputArguments {
     #[arg(long, value_name = "COLUMN", requires = "named_cells")]
     pub timestamp_column: Option<String>,
 
-    /// With --timestamp-column or a schema: how to read a date such as 01/02/2000 [default: it is refused].
+    /// With --timestamp-column or a schema: how to read a date such as 01/02/2000 [default: reject it].
     #[arg(long, value_name = "ORDER", requires = "named_cells")]
     pub date_order: Option<DateOrderArgument>,
 
@@ -131,7 +131,7 @@ pub struct InputArguments {
     #[arg(long, value_name = "MARK", requires = "csv", requires = "any_schema", conflicts_with_all = NOT_CSV)]
     pub decimal_mark: Option<DecimalMarkArgument>,
 
-    /// With --csv and a schema: the zone of times that name none, such as +01:00.
+    /// With --csv and a schema: the time zone of times without an offset, such as +01:00.
     #[arg(long, value_name = "OFFSET", allow_hyphen_values = true, value_parser = parse_offset, requires = "csv", requires = "any_schema", conflicts_with_all = NOT_CSV)]
     pub utc_offset: Option<String>,
 
@@ -143,7 +143,7 @@ pub struct InputArguments {
     #[arg(long, requires = "csv", conflicts_with_all = NOT_CSV)]
     pub csv_short_rows: bool,
 
-    /// Leave out this many lines at the beginning of each file, such as a title above the header of a table.
+    /// Skip this many lines at the start of each file, such as a title above the header of a table.
     #[arg(long, value_name = "NUMBER", default_value_t = 0, hide_default_value = true)]
     pub skip: u64,
 
@@ -155,7 +155,7 @@ pub struct InputArguments {
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     pub encoding: Option<&'static Encoding>,
 
-    /// Send the bytes of each line unchanged: nothing is unpacked or decoded, and a carriage return at the end is kept.
+    /// Send the bytes of each line unchanged: nothing is decompressed or decoded, and a carriage return at the end is kept.
     #[arg(long, conflicts_with_all = ["json", "json_values", "csv", "encoding"])]
     pub raw: bool,
 }

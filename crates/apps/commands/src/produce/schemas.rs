@@ -17,12 +17,12 @@ use super::records::Records;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Schemas", group(clap::ArgGroup::new("any_schema").multiple(true)))]
 pub struct SchemaArguments {
-    /// Encode each value, which is JSON, with the latest schema of the subject TOPIC-value. Another schema is SUBJECT,
+    /// Encode each value, which is JSON, with the latest schema of the subject TOPIC-value. To use another schema, specify SUBJECT,
     /// SUBJECT:VERSION, :VERSION or id:NUMBER.
     #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
     pub schema: Option<String>,
 
-    /// With --csv: find a schema of Avro that takes every row, show it, and register it as TOPIC-value unless that exists. With --dry-run, only print it.
+    /// With --csv: infer an Avro schema that fits every row, show it, and register it as TOPIC-value unless that exists. With --dry-run, only print it.
     #[arg(long, group = "any_schema", requires = "csv", conflicts_with_all = ["schema", "avro_json", "value_column"], conflicts_with_all = super::NOT_CSV)]
     pub infer_schema: bool,
 
@@ -38,15 +38,15 @@ pub struct SchemaArguments {
     #[arg(long, value_name = "NAME", requires = "key_schema")]
     pub key_message: Option<String>,
 
-    /// Read the JSON encoding of Avro's specification, in which decimals are bytes and unions name their branch.
+    /// Read Avro's JSON encoding, in which decimals are bytes and unions name their branch.
     #[arg(long, requires = "any_schema")]
     pub avro_json: bool,
 
-    /// With a JSON Schema up to draft 7: refuse a text that breaks its format, and fill in defaults, as Confluent's REST Proxy does.
+    /// With a JSON Schema up to draft 7: reject a string that violates its format, and fill in defaults, as Confluent's REST Proxy does.
     #[arg(long, requires = "any_schema")]
     pub formats_and_defaults: bool,
 
-    /// Give each key that is JSON, and has no schema, the spelling and thus the partition that Confluent's REST Proxy gives it.
+    /// Serialize schemaless JSON keys as Confluent's REST Proxy does, so that they go to the same partitions.
     #[arg(long, conflicts_with = "key_schema")]
     pub normalize_keys: bool,
 

@@ -41,11 +41,11 @@ struct ChoiceArguments {
     #[arg(long, value_parser = parse_name)]
     bus: Option<String>,
 
-    /// In place of a rule: all letters of the bus.
+    /// In place of a rule: all dead letters of the bus.
     #[arg(long, requires = "bus", conflicts_with_all = ["name", "target"])]
     all: bool,
 
-    /// Only the letters of this target.
+    /// Only the dead letters of this target.
     #[arg(long, value_name = "ID", value_parser = parse_name)]
     target: Option<String>,
 }
@@ -55,11 +55,11 @@ pub struct ListArguments {
     #[command(flatten)]
     which: ChoiceArguments,
 
-    /// Begin at this letter.
+    /// Start at this dead letter.
     #[arg(long, value_name = "LETTER", default_value = "0")]
     from: i64,
 
-    /// Stop after so many letters.
+    /// Stop after this many dead letters.
     #[arg(long, value_name = "NUMBER", default_value = "100")]
     limit: NonZeroUsize,
 
@@ -120,7 +120,7 @@ pub(super) async fn settle(
     let open = bus.get(&which.path(i64::MAX, 1)).await?;
     let (total, letters) = (count(&open, "total"), counted(&open, "total", "dead letter"));
     if fate == Fate::Discard && total > 0 {
-        session.caller.warn(format!("this gives up {letters}, which nobody can then send back"));
+        session.caller.warn(format!("this discards {letters}, which nobody can then send back"));
     }
     if how.change.dry_run || total == 0 {
         let item = bus.item(&Json::Null, &[("name", Value::Null), ("dead_letters", total.into())]);

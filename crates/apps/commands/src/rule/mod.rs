@@ -33,7 +33,7 @@ use crate::bus::Reading;
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum RuleVerb {
-    /// List rules with their targets, and what waits
+    /// List rules with their targets and backlogs
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
     /// Show a rule, and the state, lag and dead letters of each target
@@ -41,26 +41,26 @@ pub enum RuleVerb {
     Describe(RuleArguments),
     /// Create a rule, and print the secrets of its webhooks
     Create(Box<save::CreateArguments>),
-    /// Change a rule; what is not named stays
+    /// Change a rule; anything not specified stays unchanged
     Set(Box<save::SetArguments>),
-    /// Let later events match a rule, and resume its paused webhooks
+    /// Enable a rule for new events, and resume its paused webhooks
     Enable(state::StateArguments),
-    /// Let no later event match a rule
+    /// Disable a rule for new events
     Disable(state::StateArguments),
     /// Delete a rule
     #[command(visible_alias = "rm")]
     Delete(state::DeleteArguments),
-    /// Tell whether an event matches a rule or a pattern, and why not; show what a transform makes of it
+    /// Check whether an event matches a rule or a pattern, and why not; show the transformed event
     Test(Box<test::TestArguments>),
     /// Try a rule on the latest events of a bus; nothing is saved or sent
     Preview(Box<preview::PreviewArguments>),
-    /// Give a webhook a new secret; the former one signs, too, for a day
+    /// Give a webhook a new secret; the old secret also signs for one more day
     RotateSecret(state::RotateArguments),
-    /// List the events that targets have not taken
+    /// List the events that could not be delivered to their targets
     DeadLetters(letters::ListArguments),
-    /// Give dead letters to their targets again
+    /// Redeliver dead letters to their targets
     SendBack(letters::SettleArguments),
-    /// Give up dead letters
+    /// Discard dead letters
     Discard(letters::SettleArguments),
 }
 

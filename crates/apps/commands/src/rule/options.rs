@@ -53,15 +53,15 @@ pub(super) struct DefinitionArguments {
     #[arg(long, value_parser = ["cloudevents", "eventbridge"])]
     view: Option<String>,
 
-    /// See the attributes of an event from HTTP as strings, also numbers and booleans.
+    /// Treat the attributes of an event from HTTP as strings, including numbers and booleans.
     #[arg(long)]
     text_attributes: bool,
 
-    /// For topics: the key of all records [default: that of each event].
+    /// For topics: the key of all records [default: the key of each event].
     #[arg(long, value_name = "TEXT")]
     key: Option<String>,
 
-    /// For topics: a result that waits so long for an unavailable topic becomes a dead letter [default: 7d].
+    /// For topics: a result that waits this long for an unavailable topic becomes a dead letter [default: 7d].
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     max_wait: Option<Duration>,
 
@@ -69,11 +69,12 @@ pub(super) struct DefinitionArguments {
     #[arg(long, value_name = "TOPIC")]
     dead_letter_topic: Option<String>,
 
-    /// A text for people.
+    /// A free-form description.
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
 
-    /// A file with the whole rule as JSON, also that of milena rule describe; - is standard input. Other options override it.
+    /// A file with the whole rule as JSON, such as the output of milena rule describe; - is standard input. Other options
+    /// override it.
     #[arg(short, long, value_hint = ValueHint::FilePath)]
     file: Option<PathBuf>,
 

@@ -26,7 +26,7 @@ const PARTS: [&str; 5] = ["pattern", "condition", "input", "input_path", "templa
     override_usage = "milena rule test [OPTIONS] <NAME> <FILE>\n       milena rule test [OPTIONS] <FILE> --pattern <JSON>"
 )]
 pub struct TestArguments {
-    /// A saved rule. Leave it out to try a pattern, a condition or a transform, which needs no cluster.
+    /// A saved rule. Omit it to test a pattern, a condition or a transform, which needs no cluster.
     #[arg(value_name = "NAME", value_hint = ValueHint::FilePath)]
     first: PathBuf,
 

@@ -18,7 +18,7 @@ use crate::connector::session::text_of;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Webhooks")]
 pub(super) struct WebhookArguments {
-    /// The method of HTTP [default: POST].
+    /// The HTTP method [default: POST].
     #[arg(long)]
     method: Option<String>,
 
@@ -34,31 +34,32 @@ pub(super) struct WebhookArguments {
     #[arg(long, value_parser = ["none", "key"])]
     order: Option<String>,
 
-    /// The most requests in a second.
+    /// The maximum number of requests per second.
     #[arg(long, value_name = "NUMBER", value_parser = parse_rate)]
     rate: Option<String>,
 
-    /// The most requests at a time [default: 16].
+    /// The maximum number of concurrent requests [default: 16].
     #[arg(long, value_name = "NUMBER")]
     concurrency: Option<i64>,
 
-    /// The time for an answer [default: 15s].
+    /// The response timeout [default: 15s].
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     answer_timeout: Option<Duration>,
 
-    /// An event that fails for so long becomes a dead letter [default: 1d].
+    /// An event that fails for this long becomes a dead letter [default: 1d].
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_with_unit)]
     max_age: Option<Duration>,
 
-    /// An event that fails so often becomes a dead letter.
+    /// An event that fails this many times becomes a dead letter.
     #[arg(long, value_name = "NUMBER")]
     max_attempts: Option<i64>,
 
-    /// basic:USER, header:NAME or oauth:CLIENT_ID. The password, value or client secret is asked for, or read from standard input.
+    /// basic:USER, header:NAME or oauth:CLIENT_ID. The password, value or client secret is prompted for, or read from standard
+    /// input.
     #[arg(long, value_name = "KIND:NAME")]
     login: Option<String>,
 
-    /// Read that from the first line of this file.
+    /// Read the password or secret from the first line of this file.
     #[arg(long, value_name = "FILE", requires = "login", value_hint = ValueHint::FilePath)]
     password_file: Option<PathBuf>,
 
@@ -74,7 +75,7 @@ pub(super) struct WebhookArguments {
     #[arg(long = "token-header", value_name = "NAME=VALUE", requires = "token_url", value_parser = key_value::parse)]
     token_headers: Vec<(String, String)>,
 
-    /// A file with the secret for signatures, which begins with whsec_ [default: a new one, which is printed].
+    /// A file with the secret for signatures, which starts with whsec_ [default: a new one, which is printed].
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     secret_file: Option<PathBuf>,
 }

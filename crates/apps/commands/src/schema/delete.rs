@@ -21,7 +21,7 @@ pub struct DeleteArguments {
     #[arg(long)]
     pub version: Option<Version>,
 
-    /// Remove the schemas for good, so that their records cannot be decoded any more; needs --yes.
+    /// Delete the schemas permanently, so that their records cannot be decoded any more; needs --yes.
     #[arg(long)]
     pub permanent: bool,
 
@@ -62,7 +62,7 @@ pub(super) async fn delete(arguments: &DeleteArguments, session: Session<'_>) ->
     check_referrers(&session, subject, &doomed, deleted).await?;
     let amount = format!("{} of {subject} ({})", words::counted(doomed.len(), "version"), listed(&doomed));
     session.warn(match arguments.permanent {
-        true => format!("this deletes {amount} for good; their records cannot be decoded any more, unless another version has the same id"),
+        true => format!("this deletes {amount} permanently; their records cannot be decoded any more, unless another version has the same id"),
         false => format!("this deletes {amount}; existing records can still be decoded"),
     });
     if !arguments.change.dry_run {

@@ -38,7 +38,7 @@ pub(super) fn of_text(
     if json.as_ref().is_ok_and(is_envelope) {
         return Err(invalid(
             path,
-            &"this is a request or an answer of a registry: use only the text in its member \"schema\", as jq -r .schema prints it",
+            &"this is a registry request or response: use only the string in its field \"schema\", as jq -r .schema prints it",
         ));
     }
     let extension = path.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
@@ -47,7 +47,7 @@ pub(super) fn of_text(
         (_, "avsc", _) => SchemaType::Avro,
         (_, "proto", _) => SchemaType::Protobuf,
         (_, "avdl" | "avpr", _) => {
-            return Err(invalid(path, &"a registry takes neither IDL nor protocols of Avro, only .avsc"));
+            return Err(invalid(path, &"a registry accepts neither Avro IDL nor Avro protocols, only .avsc"));
         }
         (.., Ok(json)) => type_of(json)
             .ok_or_else(|| invalid(path, &"its type is not clear: add --type avro or --type json"))?,

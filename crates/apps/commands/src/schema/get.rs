@@ -21,11 +21,11 @@ pub struct GetArguments {
     #[arg(long, default_value = "latest")]
     pub version: Version,
 
-    /// The schema with this id, which records have in front of their data.
+    /// The schema with this id, which prefixes the data of a record.
     #[arg(long, value_name = "NUMBER", conflicts_with = "version")]
     pub id: Option<i32>,
 
-    /// Also find a version that is deleted, but not permanently.
+    /// Also find a soft-deleted version.
     #[arg(long)]
     pub deleted: bool,
 

@@ -22,11 +22,11 @@ const DEPTH_MAX: usize = 100;
 /// How a schema file is read.
 #[derive(Args, Clone, Debug)]
 pub struct FileArguments {
-    /// The language of the file [default: by its extension, else by its content].
+    /// The schema type [default: by its extension, else by its content].
     #[arg(long = "type", value_name = "TYPE", value_parser = ["avro", "json", "protobuf"], ignore_case = true)]
     pub schema_type: Option<String>,
 
-    /// A folder with imported files, in addition to the folder of the file; may be repeated.
+    /// A directory with imported files, in addition to the directory of the file; may be repeated.
     #[arg(short = 'I', long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
     pub include: Vec<PathBuf>,
 

@@ -24,7 +24,7 @@ const CONCURRENCY: usize = 16;
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// Only subjects whose names contain this text, or match it if it has * or ?.
+    /// Only subjects whose names contain this string, or match it as a pattern with * or ?.
     #[arg(value_name = "TEXT")]
     pub pattern: Option<String>,
 
@@ -32,7 +32,7 @@ pub struct ListArguments {
     #[arg(long)]
     pub versions: bool,
 
-    /// Include what is deleted, but not permanently.
+    /// Include soft-deleted subjects and versions.
     #[arg(long)]
     pub deleted: bool,
 

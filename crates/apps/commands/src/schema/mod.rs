@@ -43,7 +43,7 @@ pub enum SchemaVerb {
     /// Add the schema in a file to a subject, with the files that it imports
     #[command(alias = "create")]
     Register(register::RegisterArguments),
-    /// Tell whether the schema in a file is compatible with a subject, and why not
+    /// Check whether the schema in a file is compatible with a subject, and why not
     Check(check::CheckArguments),
     /// Compare two versions, or a version and a file
     Diff(diff::DiffArguments),

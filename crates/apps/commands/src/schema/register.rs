@@ -25,7 +25,8 @@ pub struct RegisterArguments {
     #[arg(value_hint = ValueHint::FilePath)]
     pub file: PathBuf,
 
-    /// Store the normal form, in which the order of properties and the spelling of names make no new version.
+    /// Store the normalized schema, so that property order and the spelling of names do not create a new
+    /// version.
     #[arg(long)]
     pub normalize: bool,
 

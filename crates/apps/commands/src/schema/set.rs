@@ -48,7 +48,7 @@ pub struct SetArguments {
     #[arg(long, group = "setting", value_parser = MODES, ignore_case = true)]
     pub mode: Option<String>,
 
-    /// Confirm that --mode import removes deleted subjects for good.
+    /// Confirm that --mode import removes deleted subjects permanently.
     #[arg(long)]
     pub yes: bool,
 
@@ -121,16 +121,16 @@ async fn check_import(arguments: &SetArguments, session: &Session<'_>) -> Result
         Ok(names)
     };
     if let Some(name) = affected(Deleted::Hidden).await?.first() {
-        return Err(refusal(format!("an import cannot begin while {name} has versions")));
+        return Err(refusal(format!("an import cannot start while {name} has versions")));
     }
     let deleted = affected(Deleted::Included).await?;
     if !deleted.is_empty() {
         let (count, names) = (words::counted(deleted.len(), "deleted subject"), deleted.join(", "));
         session.warn(format!(
-            "this removes {count} for good ({names}); their records cannot be decoded any more"
+            "this removes {count} permanently ({names}); their records cannot be decoded any more"
         ));
         if !arguments.yes && !arguments.change.dry_run {
-            return Err(Failure::usage("yes", "nothing is changed: add --yes to begin the import"));
+            return Err(Failure::usage("yes", "nothing is changed: add --yes to start the import"));
         }
     }
     Ok(())

@@ -36,11 +36,11 @@ pub struct CreateArguments {
     #[arg(required = true, value_name = "HOST")]
     pub hosts: Vec<String>,
 
-    /// The directory for the files. If it has an authority, this one signs the new certificates.
+    /// The directory for the files. If it has a certificate authority, that CA signs the new certificates.
     #[arg(short, long, value_name = "DIR", default_value = "security", value_hint = ValueHint::DirPath)]
     pub directory: PathBuf,
 
-    /// Begin a cluster whose first 3, 5 or 7 nodes are controllers, and the others brokers only.
+    /// Create a cluster whose first 3, 5 or 7 nodes are controllers, and the others brokers only.
     ///
     /// The file of each node is then complete: `milena start --config FILE`. Nodes that are added to the directory later are brokers of
     /// the same cluster. Without this option, the first node is the only controller, and the others join it: `milena start --config FILE

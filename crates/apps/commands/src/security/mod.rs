@@ -15,7 +15,7 @@ use terminal::failure::Failure;
 pub enum SecurityVerb {
     /// Write settings with certificates and passwords: files for each node and its services, and one for an administrator
     Create(create::CreateArguments),
-    /// Give the running cluster the users of the registry and of the worker, with their least rights
+    /// Create the users of the registry and the worker in the running cluster, with minimal permissions
     Grant(grant::GrantArguments),
 }
 

@@ -34,7 +34,8 @@ const FACTS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct CreateArguments {
-    /// The user as whom the token logs in; you need the right create-tokens on it [default: you].
+    /// The user as whom the token authenticates; you need the create-tokens permission on that user [default:
+    /// you].
     #[arg(long, value_name = "USER", value_parser = principal::parse_trimmed, add = completion::scram_users())]
     pub owner: Option<String>,
 
@@ -46,7 +47,7 @@ pub struct CreateArguments {
     #[arg(long, value_name = "DURATION", value_parser = super::period)]
     pub lifetime: Option<Duration>,
 
-    /// Write the settings for a login with the token into this new file, and do not print its HMAC.
+    /// Write the settings to authenticate with the token into this new file, and do not print its HMAC.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub client_config: Option<PathBuf>,
 
@@ -143,7 +144,7 @@ async fn write(
         }
     }
     let text = format!(
-        "a login with a token needs SCRAM in sasl.enabled.mechanisms, and the same delegation.token.secret.key on all nodes ({})",
+        "token authentication needs SCRAM in sasl.enabled.mechanisms, and the same delegation.token.secret.key on all nodes ({})",
         refusals.join("; ")
     );
     Err(Failure::usage("setting", text))

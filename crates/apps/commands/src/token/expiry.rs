@@ -30,7 +30,7 @@ pub struct ExpireArguments {
     #[arg(value_name = "ID", allow_hyphen_values = true)]
     pub id: String,
 
-    /// The time until it expires, such as 1h. Until then, it can be renewed [default: at once].
+    /// The time until it expires, such as 1h. Until then, it can be renewed [default: immediately].
     #[arg(long = "in", value_name = "DURATION", value_parser = duration::parse)]
     pub period: Option<Duration>,
 

@@ -17,11 +17,11 @@ pub enum TokenVerb {
     /// List the tokens that you may see
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
-    /// Create a token, with which a client logs in as its owner
+    /// Create a token, with which a client authenticates as its owner
     Create(create::CreateArguments),
-    /// Keep a token valid, within its lifetime
+    /// Renew a token, up to its maximum lifetime
     Renew(expiry::RenewArguments),
-    /// End a token, now or later
+    /// Expire a token, now or later
     Expire(expiry::ExpireArguments),
 }
 

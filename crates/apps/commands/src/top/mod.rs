@@ -67,7 +67,7 @@ pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
             Ok([before, after])
         })?;
         report(&before, &after).print(&arguments.ask.output.output)?;
-        gaps(&after).iter().for_each(|gap| Caller::Shell.warn(format!("the figures lack {gap}")));
+        gaps(&after).iter().for_each(|gap| Caller::Shell.warn(format!("the results are missing {gap}")));
         return after.problem.map_or(Ok(()), |error| Err(error.into()));
     }
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {

@@ -31,7 +31,7 @@ pub struct AlterArguments {
     #[arg(short, long, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..))]
     pub replication_factor: Option<u16>,
 
-    /// Set a key, such as retention.ms=7d or segment.bytes=1GiB; may be repeated.
+    /// Set a property, such as retention.ms=7d or segment.bytes=1GiB; may be repeated.
     #[arg(
         short = 'c',
         long = "config",
@@ -41,7 +41,7 @@ pub struct AlterArguments {
     )]
     pub set: Vec<(String, String)>,
 
-    /// Reset a key to its default; may be repeated.
+    /// Reset a property to its default; may be repeated.
     #[arg(long, value_name = "KEY", add = completion::keys(KeyFamily::Topic, ""))]
     pub unset: Vec<String>,
 

@@ -25,7 +25,7 @@ pub struct CreateArguments {
     #[arg(short, long, value_name = "NUMBER")]
     pub replication_factor: Option<i16>,
 
-    /// Set a key of the topics, such as retention.ms=7d or segment.bytes=1GiB; may be repeated.
+    /// Set a topic property, such as retention.ms=7d or segment.bytes=1GiB; may be repeated.
     #[arg(
         short,
         long = "config",

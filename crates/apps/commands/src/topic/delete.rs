@@ -10,7 +10,7 @@ use types::{ErrorCode, REMOTE_LOG_METADATA_TOPIC};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
-    /// The topics; * stands for any characters of a name, and ? for one; both need --yes.
+    /// The topics; * matches any characters, and ? matches one; both need --yes.
     #[arg(required = true, value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 

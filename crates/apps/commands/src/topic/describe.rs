@@ -39,7 +39,7 @@ const PARTITIONS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct DescribeArguments {
-    /// The topics; * stands for any characters of a name, and ? for one.
+    /// The topics; * matches any characters, and ? matches one.
     #[arg(required = true, value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 

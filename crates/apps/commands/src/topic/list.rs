@@ -18,7 +18,8 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// Only topics whose names contain this text, or match it if it has * for any characters, or ? for one.
+    /// Only topics whose names contain this string, or match it as a pattern with * (any characters) or ?
+    /// (one).
     pub text: Option<String>,
 
     /// Include internal topics, such as __consumer_offsets.

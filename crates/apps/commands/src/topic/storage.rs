@@ -31,7 +31,7 @@ pub struct StorageArguments {
     #[arg(add = completion::topics())]
     pub topic: String,
 
-    /// The new mode; clients go on during the switch. Without it, the command shows the mode.
+    /// The new mode; clients keep running during the switch. Without it, the command shows the mode.
     pub mode: Option<Mode>,
 
     /// Do not wait for the end of the switch; the command without a mode shows the progress.
@@ -49,7 +49,7 @@ pub enum Mode {
     Local,
     /// Closed segments are copied to remote storage
     Tiered,
-    /// New records go to remote storage at once
+    /// New records go to remote storage immediately
     Diskless,
 }
 
@@ -142,7 +142,7 @@ fn features_off(features: &[&str], cluster: &ClusterArguments) -> Failure {
     }
     let message = format!(
         "nothing was changed, because this switch needs a feature that is off. To enable it:\n  {command}\n\
-         Then no node of Apache Kafka can join the cluster, or start on its directories. For the way back, make diskless topics tiered and \
+         Then no Apache Kafka node can join the cluster, or start on its directories. For the way back, make diskless topics tiered and \
          compacted ones local, and lower the features; `milena doctor --all` lists these steps"
     );
     Failure::new(FailureClass::Refused, "feature", message)
@@ -177,7 +177,7 @@ async fn follow(
             Ok(storage) => {
                 (answered_at, differs_since) = (Instant::now(), None);
                 if told.is_none() {
-                    caller.advise("the switch goes on if this command is interrupted");
+                    caller.advise("the switch continues if this command is interrupted");
                 }
                 if told.is_none_or(|(mode, at)| mode != storage.mode() || at.elapsed() >= PROGRESS_INTERVAL) {
                     caller.advise(progress(topic, &storage, &obstacles(admin, topic, caller).await));
@@ -192,7 +192,7 @@ async fn follow(
                     && answered_at.elapsed() < OUTAGE_MAX => {}
             Err(error) => {
                 return Err(Failure::from(error)
-                    .with(format_args!("the switch goes on: milena topic storage {topic}")));
+                    .with(format_args!("the switch continues: milena topic storage {topic}")));
             }
         }
         sleep(PAUSE).await;

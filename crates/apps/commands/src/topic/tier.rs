@@ -58,7 +58,7 @@ const OFFSETS: [OffsetSpec; 4] =
 
 #[derive(Args, Clone, Debug)]
 pub struct TierArguments {
-    /// The topics; * stands for any characters of a name, and ? for one. Without any, all topics that are tiered.
+    /// The topics; * matches any characters, and ? matches one. Without any, all topics that are tiered.
     #[arg(value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 

@@ -37,7 +37,7 @@ pub(crate) fn abort(arguments: &AbortArguments, caller: &Caller<'_>) -> Result<(
         let mut producers = found.into_iter().flat_map(|(_, producers)| producers);
         let producer =
             producers.find(|it| it.transaction_start == Some(Offset(*start_offset))).ok_or_else(|| {
-                let message = format!("{partition} has no open transaction that begins at {start_offset}");
+                let message = format!("{partition} has no open transaction that starts at {start_offset}");
                 Failure::not_found("no-transaction", message)
             })?;
         let end = once((partition.clone(), OffsetSpec::Latest)).collect();
@@ -46,7 +46,8 @@ pub(crate) fn abort(arguments: &AbortArguments, caller: &Caller<'_>) -> Result<(
             Some(Offset(end)) => format!("at most {}", words::counted(end.abs_diff(*start_offset), "record")),
             None => "an unknown number of records".to_owned(),
         };
-        caller.warn(format!("{partition}: the abort hides {amount} from read_committed consumers for good"));
+        caller
+            .warn(format!("{partition}: the abort hides {amount} from read_committed consumers permanently"));
         if change.dry_run {
             rights::on_cluster(admin, rights::ALTER_OR_CLUSTER_ACTION).await?;
         } else {

@@ -24,7 +24,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct FindHangingArguments {
-    /// The topics; * stands for any characters of a name, and ? for one [default: all].
+    /// The topics; * matches any characters, and ? matches one [default: all].
     #[arg(value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 

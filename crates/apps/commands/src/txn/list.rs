@@ -24,7 +24,8 @@ const STATES: [&str; 6] =
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// Only transactional ids that contain this text, or match it if it has * for any characters, or ? for one.
+    /// Only transactional ids that contain this string, or match it as a pattern with * (any characters) or ?
+    /// (one).
     pub text: Option<String>,
 
     /// Only those that completely match this regular expression.

@@ -12,7 +12,7 @@ use terminal::output::{Report, Value, View, words};
 
 #[derive(Args, Clone, Debug)]
 pub struct DisconnectArguments {
-    /// The user, as in an ACL but without User:. Its clients connect again if their login is still valid.
+    /// The user, as in an ACL but without User:. Its clients reconnect if their credentials are still valid.
     #[arg(add = completion::scram_users())]
     pub user: String,
 

@@ -14,7 +14,7 @@ const COLUMNS: &[Column] =
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// The users; * stands for any characters of a name, and ? for one [default: all].
+    /// The users; * matches any characters, and ? matches one [default: all].
     #[arg(value_name = "USER", add = completion::scram_users())]
     pub users: Vec<String>,
 

@@ -19,12 +19,12 @@ pub enum UserVerb {
     List(list::ListArguments),
     /// Create a user; fails if the user exists
     Create(set::SetArguments),
-    /// Create a user, or change its password, which ends the connections of the old one
+    /// Create a user, or change its password, which closes connections that used the old one
     Set(set::SetArguments),
-    /// Delete users, and end their connections and delegation tokens
+    /// Delete users, close their connections, and revoke their delegation tokens
     #[command(visible_alias = "rm")]
     Delete(delete::DeleteArguments),
-    /// End the open connections of a user to all brokers
+    /// Close the open connections of a user to all brokers
     Disconnect(disconnect::DisconnectArguments),
 }
 

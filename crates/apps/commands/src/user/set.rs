@@ -30,7 +30,7 @@ pub struct SetArguments {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub password_file: Option<PathBuf>,
 
-    /// Choose a password, unless --password-file has one, and write the settings with which this user
+    /// Generate a password, unless --password-file has one, and write the settings with which this user
     /// connects into this new file.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub client_config: Option<PathBuf>,
@@ -46,7 +46,7 @@ pub struct SetArguments {
     )]
     pub mechanism: Vec<MechanismArgument>,
 
-    /// How often the password is hashed.
+    /// The number of hash iterations.
     #[arg(long, value_name = "NUMBER", default_value_t = 4096, value_parser = clap::value_parser!(u32).range(4096..=16_384))]
     pub iterations: u32,
 

@@ -81,7 +81,9 @@ fn of_router(answer: &mut Waits, bus: &Bus<'_>, report: &Json) {
     answer.text("router", line(state));
     let (cause, remedy) = match state {
         RUNNING | "UNUSED" if trace.is_empty() => return,
-        RUNNING => ("the router cannot go on", "the end of the cause; it tries again by itself".to_owned()),
+        RUNNING => {
+            ("the router cannot continue", "the end of the cause; it retries automatically".to_owned())
+        }
         FAILED => (
             "the router has failed",
             format!("milena connector restart {connector}, after the cause is removed"),
@@ -144,12 +146,12 @@ fn of_rule(answer: &mut Waits, bus: &Bus<'_>, report: &Json) {
     let words = format!("{name} --bus {}", bus.name);
     if text(report, "state") == "revoked" {
         let remedy = format!(
-            "an ACL for the author, or a change with milena rule set {words} by a user who has the right"
+            "an ACL for the author, or a change with milena rule set {words} by a user who has the permission"
         );
         add(
             answer,
             "rule.revoked",
-            &format!("the author of rule {name} has lost a right"),
+            &format!("the author of rule {name} has lost a permission"),
             &[text(report, "error")],
             &remedy,
         );
@@ -171,8 +173,9 @@ fn of_rule(answer: &mut Waits, bus: &Bus<'_>, report: &Json) {
 /// `rule` has the words that name the rule in a command.
 fn of_target(answer: &mut Waits, target: &Json, subject: &str, rule: &str) {
     let own = format!("{rule} --target {}", text(target, "id"));
-    let mended =
-        format!("a 2xx for one of the next attempts; milena rule set {own} changes the URL or the login");
+    let mended = format!(
+        "a 2xx for one of the next attempts; milena rule set {own} changes the URL or the credentials"
+    );
     let is_topic = text(target, "queue").is_empty();
     let trouble = match text(target, "state") {
         "ok" if waiting(target) == 0 => None,
@@ -185,11 +188,11 @@ fn of_target(answer: &mut Waits, target: &Json, subject: &str, rule: &str) {
         "ok" => Some((
             "target.lags",
             "is behind",
-            format!("its answers; milena rule set {own} changes the rate and the concurrency"),
+            format!("its responses; milena rule set {own} changes the rate and the concurrency"),
         )),
         "paused" => Some((
             "target.paused",
-            "has answered that it is gone",
+            "has responded that it is gone",
             format!("milena rule enable {rule}, or another URL"),
         )),
         "down" => Some(("target.down", "is down", mended)),

@@ -62,8 +62,13 @@ pub(crate) fn explain(connector: &Connector, lag: Option<i64>) -> Waits {
         add("connector.failed", &format!("{} has failed", part.name()), part.causes().collect(), freed_by);
     }
     for part in status.stalled() {
-        let freed_by = "the end of the cause; the worker tries again by itself";
-        add("connector.waits", &format!("{} cannot go on", part.name()), part.causes().collect(), freed_by);
+        let freed_by = "the end of the cause; the worker retries automatically";
+        add(
+            "connector.waits",
+            &format!("{} cannot continue", part.name()),
+            part.causes().collect(),
+            freed_by,
+        );
     }
     for (state, code, cause, freed_by) in [
         (PAUSED, "connector.paused", "somebody has paused the connector", "milena connector resume"),

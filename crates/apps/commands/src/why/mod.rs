@@ -29,9 +29,9 @@ pub enum WhyVerb {
     Txn(txn::TxnArguments),
     /// Show why a connector copies nothing: failed tasks with their causes, missing workers, lag
     Connector(NameArguments),
-    /// Show what holds the events of a bus back: its router, rules and targets
+    /// Show what delays the events of a bus: its router, rules and targets
     Bus(BusArguments),
-    /// Show which target of a rule is stuck, the cause, and the remedy
+    /// Show which target of a rule is stuck, the cause, and the fix
     Rule(RuleArguments),
     /// Show why the messages of a JMS queue or subscription wait
     Jms(crate::jms::NameArguments),

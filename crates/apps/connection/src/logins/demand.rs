@@ -50,7 +50,7 @@ impl<'a> LoginDemand<'a> {
             if automatic_key.is_some() {
                 tracing::warn!(
                     help = "remove milena.logins=never",
-                    "the server asks for no login: everybody who can connect may do all that the server may"
+                    "the server requires no authentication: everybody who can connect may do all that the server may"
                 );
             }
             return Ok(None);
@@ -63,7 +63,7 @@ impl<'a> LoginDemand<'a> {
     }
 }
 
-const NEEDS_SASL: &str = "this value needs logins, which the brokers check: set security.protocol to SASL_SSL or SASL_PLAINTEXT. Only a \
+const NEEDS_SASL: &str = "this value needs authentication, which the brokers perform: set security.protocol to SASL_SSL or SASL_PLAINTEXT. Only a \
                           server on 127.0.0.1 without credentials of its own needs none. In a network that you trust, \
                           milena.logins=never lets everybody in";
 

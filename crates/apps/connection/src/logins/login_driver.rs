@@ -49,7 +49,7 @@ impl LoginDriver {
         driver.ticket.verdict.send_replace(Some(Err(error.clone())));
         drop(validity);
         if error == LoginError::Refused {
-            tracing::info!(peer = %driver.ticket.address, "a login at a service was refused");
+            tracing::info!(peer = %driver.ticket.address, "authentication at a service failed");
         }
         match error {
             LoginError::Full => {}
@@ -134,7 +134,7 @@ impl Drop for LoginDriver {
 
 fn verdict(verified: Result<Option<Admin>, Failure>) -> Result<Admin, LoginError> {
     let answer = verified.map_err(|error| {
-        tracing::warn!(%error, "a login at a service cannot be verified");
+        tracing::warn!(%error, "credentials at a service cannot be verified");
         LoginError::Unavailable
     });
     answer?.ok_or(LoginError::Refused)

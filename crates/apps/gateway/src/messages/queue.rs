@@ -173,7 +173,7 @@ impl Worker {
 /// The brokers have counted a delivery of these records, so they are sent even if the registry fails. It is then not asked for the rest.
 #[io::boxed]
 async fn send(taken: Vec<(Polled, i16, String)>, output: &mut Output) -> Result<()> {
-    let late = |_| Err(Code::Retriable.because("the schema registry has not answered in time"));
+    let late = |_| Err(Code::Retriable.because("the schema registry has not responded in time"));
     let mut failure = None;
     for (record, delivery_count, receipt) in taken {
         let decoded = match failure.take() {

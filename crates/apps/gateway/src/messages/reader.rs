@@ -135,7 +135,7 @@ impl Reader {
                 Ok(Fetched::Records(..) | Fetched::Quiet) => {}
                 Ok(Fetched::Changed(_)) => return Ok(None),
                 Ok(Fetched::Failed(error)) => return Ok(Some(error)),
-                Err(_) => return Err(Code::Retriable.because("the leader of a partition does not answer")),
+                Err(_) => return Err(Code::Retriable.because("the leader of a partition does not respond")),
             }
         }
         for (index, at) in doubtful.next {

@@ -23,7 +23,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("formats_and_defaults", "boolean", "Checks the formats of a JSON Schema, and fills in its defaults."),
     ("from", "string", "`earliest`, `latest`, an offset, `-COUNT`, an age such as `-10m`, or a time."),
     ("group", "string", "A share group. Each record then has a receipt for its acknowledgement."),
-    ("include_authorized_operations", "boolean", "Adds the rights of the user."),
+    ("include_authorized_operations", "boolean", "Adds the permissions of the user."),
     ("isolation", "string", "`read_committed`, the default, or `read_uncommitted`."),
     ("key_schema", "string", "`encode` for the latest version, a version, or `id:NUMBER`."),
     ("limit", "integer", "The most records; with a group, the most at one time."),

@@ -49,11 +49,11 @@ impl RegistryKeys {
         // The URL of the own node is not known yet. Nothing connects to its substitute.
         let settings = settings("http://localhost", &keys)?;
         if inherits && settings.login.is_some() {
-            return Err(format!("{URL}: choose either SASL_INHERIT or a login for the registry"));
+            return Err(format!("{URL}: choose either SASL_INHERIT or credentials for the registry"));
         }
         if inherits && !settings.is_confidential() && !says("milena.cleartext.logins", "true") {
             return Err(format!(
-                "{URL}: with SASL_INHERIT, each user's login goes to the registry; use https://, or set milena.cleartext.logins"
+                "{URL}: with SASL_INHERIT, each user's credentials go to the registry; use https://, or set milena.cleartext.logins"
             ));
         }
         let is_named = keys.iter().any(|(key, _)| key == URL);

@@ -99,7 +99,7 @@ fn cancellations_and_elections_that_give_up_records_say_so_first() {
     allow_unclean("true");
     let told = first.ask(&["partition", "reassign", "t-0="]);
     assert!(
-        told.code == Some(0) && told.err.contains("The records that these replicas lack are lost"),
+        told.code == Some(0) && told.err.contains("Records missing from these replicas are lost"),
         "{told:?}"
     );
 

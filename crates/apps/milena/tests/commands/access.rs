@@ -89,7 +89,7 @@ fn an_administrator_gives_users_their_rights() {
     until(|told| told.code == Some(0));
     for (words, right) in [
         (&["produce", "ordinals"][..], "does not have the right CREATE"),
-        (&["produce", "bills"], "the right CREATE is needed, too"),
+        (&["produce", "bills"], "the CREATE permission is needed, too"),
         (&["topic", "delete", "orders", "--dry-run"], "does not have the right DELETE"),
     ] {
         node.refused(&[words, &["--command-config", ann]].concat(), 5, right);

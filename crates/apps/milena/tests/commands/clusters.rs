@@ -59,7 +59,7 @@ fn a_cluster_that_has_lost_nodes_says_which_and_what_helps() {
     // The controller is stopped, too.
     first.kill();
     let told = second.ask(&["doctor"]);
-    assert!(told.err.contains("error[controller]: the controller does not answer"), "{}", told.err);
+    assert!(told.err.contains("error[controller]: the controller does not respond"), "{}", told.err);
     let states = ["not reached", "in service", "fenced"];
     assert_eq!(each(&second.answer(&["node", "list"]), "state"), states);
     let silent = second.answer(&["why", "partition", &of_first]);

@@ -107,7 +107,7 @@ fn another_cluster_at_the_address_of_a_node_is_named() {
     let _second = Node::start_by(second.arg("--data-dir").arg(node.directory().join("second")));
     let told = node.ask(&["doctor"]);
     let text =
-        format!("error[address]: another cluster answers at {}, the address of node 2", other.bootstrap);
+        format!("error[address]: another cluster responds at {}, the address of node 2", other.bootstrap);
     assert!(told.code == Some(1) && told.err.contains(&text), "{}", told.err);
     assert_eq!(node.answer(&["node", "list"])[1]["state"], "other cluster");
 }

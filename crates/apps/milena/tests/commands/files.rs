@@ -89,7 +89,7 @@ fn a_file_is_checked_before_its_topic_is_created() {
     let node = Node::start();
     let dates = file(&node, "dates.csv", b"at,v\n13/02/2000,=a\n01/02/2000,b\n");
     let produce = ["produce", "new", &dates, "--csv", "--timestamp-column=at"];
-    node.refused(&produce, 2, &format!("row 3 of {dates}: \"01/02/2000\" may begin with the day"));
+    node.refused(&produce, 2, &format!("row 3 of {dates}: \"01/02/2000\" may start with the day"));
     let piped = node.ask_with_input(&["produce", "new", "--json"], b"[7]");
     assert!(piped.err.ends_with("the topic new was not created\n"), "{piped:?}");
     node.done(&["topic", "create", "new", "--config=retention.ms=-1"]);

@@ -198,7 +198,7 @@ fn stopped_brokers_are_named_as_gaps_in_figures_and_in_the_preview_of_cancellati
     let told = in_flight();
     assert!(told.out == "[jobs-0]\n" && told.err.contains("in flight of jobs-0 are missing"), "{told:?}");
     assert_eq!(first.answer(&top)["missing"][0], "1 unavailable partition");
-    first.refused(&top, 0, "warning: the figures lack 1 unavailable partition");
+    first.refused(&top, 0, "warning: the results are missing 1 unavailable partition");
 
     let reason = "t-0: none of its former replicas is in sync";
     let preview = first.ask(&words("balance --stop --dry-run"));

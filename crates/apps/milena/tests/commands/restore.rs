@@ -116,7 +116,7 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
     let new = start(place.path(), "new", "other");
     new.refused(&words(&format!("{restore}/../old")), 1, "milena.restore.sources");
     new.refused(&words(&format!("{restore} --topic u")), 1, "no segment with the topic u");
-    new.refused(&words(&restore), 1, "t-0: the store lacks the offsets 1 to 1");
+    new.refused(&words(&restore), 1, "t-0: object storage is missing the offsets 1 to 1");
     assert_eq!(new.answer(&words("topic list")), json!([]));
     let told = new.ask(&words(&format!("{restore} --at-gap keep-newer --dry-run")));
     assert!(told.err.contains("the group g are raised to the start of t, by 1 in total"), "{told:?}");

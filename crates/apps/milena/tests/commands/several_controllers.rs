@@ -78,7 +78,7 @@ fn three_nodes_that_name_each_other_outlive_their_leader() {
     let missing = replicas.iter().filter(|replica| replica["state"] == "not reached").count();
     assert_eq!((missing, replicas.len()), (2, 3), "{quorum}");
     let told = left[0].ask(&["doctor", "--timeout", "2s"]);
-    assert!(told.err.contains("error[controller]: the controller does not answer"), "{}", told.err);
+    assert!(told.err.contains("error[controller]: the controller does not respond"), "{}", told.err);
     assert_eq!(told.out.matches("seen: controller ").count(), 3, "{}", told.out);
 }
 

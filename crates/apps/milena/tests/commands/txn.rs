@@ -236,7 +236,7 @@ fn a_transaction_that_no_coordinator_knows_is_found_and_aborted() {
     Producer::unknown(&node, "ghost", 4_711).produce(1);
     assert_eq!(node.done(&find), "t-1 0 4711\n");
     let abort = ["txn", "abort", "t-1", "--start-offset"];
-    node.refused(&[&abort[..], &["7"]].concat(), 3, "t-1 has no open transaction that begins at 7");
+    node.refused(&[&abort[..], &["7"]].concat(), 3, "t-1 has no open transaction that starts at 7");
     node.refused(&[&abort[..], &["0", "--dry-run"]].concat(), 0, "the abort hides at most 1 record from");
     let told = node.done(&[&abort[..], &["0", "--dry-run"]].concat());
     assert_eq!(told, "t-1: transaction of producer 4711 from 0 would be aborted\n");
@@ -244,5 +244,5 @@ fn a_transaction_that_no_coordinator_knows_is_found_and_aborted() {
     let told = node.done(&[&abort[..], &["0"]].concat());
     assert_eq!(told, "t-1: transaction of producer 4711 from 0 aborted\n");
     assert_eq!(node.done(&find), "");
-    node.refused(&[&abort[..], &["0"]].concat(), 3, "t-1 has no open transaction that begins at 0");
+    node.refused(&[&abort[..], &["0"]].concat(), 3, "t-1 has no open transaction that starts at 0");
 }

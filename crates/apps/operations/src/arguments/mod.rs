@@ -24,7 +24,7 @@ use crate::fixed_completion;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Cluster")]
 pub struct ClusterArguments {
-    /// Brokers for the first connection, separated by commas [default: those of --context or
+    /// The bootstrap brokers, separated by commas [default: the brokers of --context or
     /// --command-config, else of the current context, else 127.0.0.1:9092].
     #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub bootstrap_server: Vec<String>,
@@ -34,11 +34,11 @@ pub struct ClusterArguments {
     #[arg(long, value_name = "NAME", conflicts_with = "bootstrap_server", add = fixed_completion::contexts())]
     pub context: Option<String>,
 
-    /// A properties file with settings of Kafka's clients, such as those for TLS and logins.
+    /// A Kafka client properties file, for example with TLS and authentication settings.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub command_config: Option<PathBuf>,
 
-    /// How long to try before giving up, such as 500ms, 15s or 2m.
+    /// How long to keep retrying before failing, such as 500ms, 15s or 2m.
     #[arg(long, value_name = "DURATION", default_value = "15s", value_parser = duration::parse)]
     pub timeout: Duration,
 }

@@ -24,7 +24,7 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Option<Fi
         }
     }
     let seen = differences(&values);
-    let text = "milena.audit.kinds is not the same on all brokers, so the audit trail lacks events of some";
+    let text = "milena.audit.kinds is not the same on all brokers, so the audit trail is missing events from some of them";
     let help =
         "set the same kinds on all nodes, and restart those that had others; Java nodes record nothing";
     (!seen.is_empty()).then(|| Finding::new("audit", State::Warning, text).seen(named(&seen)).help(help))

@@ -14,7 +14,7 @@ use crate::tiering::reports::{Facts, StorageReports};
 
 /// What lets backups have a topic with secrets.
 pub const WITHHELD_REMEDIES: &str = "set rsm.config.encryption.enabled=true, or accept unencrypted secrets \
-    in the store with milena.backup.plaintext.secrets=true or the exact name in milena.backup.topics";
+    in object storage with milena.backup.plaintext.secrets=true or the exact name in milena.backup.topics";
 
 const CHECK: &str = "backup";
 /// The alert BackupBehind has the same limit.
@@ -45,7 +45,8 @@ pub(super) async fn check(
 }
 
 fn faults(status: &BackupStatus) -> Option<Finding> {
-    let finding = Finding::new(CHECK, State::Problem, "a fault stops the backup, and producers are refused");
+    let finding =
+        Finding::new(CHECK, State::Problem, "a failure stops the backup, and producers are rejected");
     (!status.faults.is_empty())
         .then(|| finding.seen(named(&status.faults)).help("milena explain BackupFault"))
 }
@@ -73,13 +74,13 @@ fn age(ages_ms: &[(&TopicPartition, i64)]) -> Option<Finding> {
         true => Finding::new(CHECK, State::Fine, text),
         false => Finding::new(CHECK, State::Warning, text)
             .seen(named(&late))
-            .help("milena storage check tries the store"),
+            .help("milena storage check tests object storage"),
     })
 }
 
 fn irregular(status: &BackupStatus, reports: &StorageReports) -> Option<Finding> {
     let has_diskless = reports.topics.values().any(|facts| facts.has_mode(StorageMode::Diskless));
-    let text = "no catalog is written regularly, so a restore of diskless topics would lack their latest settings and groups";
+    let text = "no catalog is written regularly, so a restore of diskless topics would be missing their latest settings and groups";
     (has_diskless && status.catalog_interval_ms.is_none()).then(|| {
         Finding::new(CHECK, State::Warning, text)
             .help("milena config set broker all milena.backup.interval.ms=60000")
@@ -95,13 +96,13 @@ fn catalog(status: &BackupStatus) -> Finding {
         _ if !status.problems.is_empty() => {
             finding(State::Warning, "the backup in remote storage is not kept up to date")
                 .seen(named(&status.problems))
-                .help("milena backup shows what is not saved, and milena storage check tries the store")
+                .help("milena backup shows what is not saved, and milena storage check tests object storage")
         }
         Some(ms) if ms > age_max_ms => finding(State::Warning, &aged(ms)).help(help),
         Some(ms) => finding(State::Fine, &aged(ms)),
         None => finding(
             State::Skipped,
-            "remote storage has no catalog, so a restore would lack settings, ACLs and the offsets of groups",
+            "remote storage has no catalog, so a restore would be missing settings, ACLs and the offsets of groups",
         )
         .help(help),
     }

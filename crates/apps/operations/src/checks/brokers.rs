@@ -59,12 +59,12 @@ fn address(node: &NodeDescription, reached: &Reached) -> Option<Finding> {
     let (id, address) = (node.id, node.address());
     Some(match reached {
         Reached::OtherCluster(other) => {
-            let text = format!("another cluster answers at {address}, the address of node {id}");
+            let text = format!("another cluster responds at {address}, the address of node {id}");
             Finding::new("address", State::Problem, text)
                 .seen([format!("its cluster id is {other}")])
                 .help(format!(
                     "stop the node there, and start node {id} with its own directories (--data-dir DIR, or --config FILE): without them, a start \
-                     begins a new cluster"
+                     creates a new cluster"
                 ))
         }
         _ if node.is_fenced => return None,
@@ -108,7 +108,7 @@ mod tests {
             (State::Problem, "cluster c has 4 brokers, 2 not in service"),
             (State::Fine, "node 1 advertises h:1, and this machine can connect to it"),
             (State::Problem, "node 3 advertises h:3, but this machine cannot connect to it"),
-            (State::Problem, "another cluster answers at h:4, the address of node 4"),
+            (State::Problem, "another cluster responds at h:4, the address of node 4"),
         ];
         assert_eq!(told, expected);
         assert_eq!(findings[0].evidence, ["node 2 at h:2: refused", "node 4 at h:4"]);

@@ -43,7 +43,7 @@ fn against_cluster(quorum: &QuorumDescription, asked_ms: i64, answered_ms: i64) 
             format!("this machine and node {leader} have the same time"),
         );
     }
-    let text = format!("the clock of this machine is {} s {word} that of node {leader}", off_ms / 1000);
+    let text = format!("the clock of this machine is {} s {word} the clock of node {leader}", off_ms / 1000);
     Finding::new(CLUSTER, State::Warning, text)
         .seen([format!("milliseconds since 1970: {answered_ms} here, {leader_ms} on node {leader}")])
         .help("timedatectl status on both machines; records that are sent from here have the time of this machine")
@@ -82,8 +82,8 @@ mod tests {
         }
         assert_eq!(answered_at(None).state, State::Skipped);
         let text = |leader_ms| answered_at(Some(leader_ms)).text;
-        assert_eq!(text(900_000), "the clock of this machine is 100 s ahead of that of node 1");
-        assert_eq!(text(1_080_000), "the clock of this machine is 60 s behind that of node 1");
+        assert_eq!(text(900_000), "the clock of this machine is 100 s ahead of the clock of node 1");
+        assert_eq!(text(1_080_000), "the clock of this machine is 60 s behind the clock of node 1");
         assert!(answered_at(Some(1_080_000)).help.is_some());
     }
 }

@@ -59,7 +59,7 @@ fn voters(quorum: &QuorumDescription, brokers: usize) -> Finding {
     }
     let Some(first) = missing.first() else {
         let text = format!(
-            "{} of {all} answer, and node {} leads them",
+            "{} of {all} respond, and node {} leads them",
             words::counted(all, "controller"),
             quorum.leader
         );
@@ -67,9 +67,9 @@ fn voters(quorum: &QuorumDescription, brokers: usize) -> Finding {
     };
     let (left, needed) = (all - missing.len(), all / 2 + 1);
     let text = match left > needed {
-        true => format!("{} not answer", does(&missing)),
+        true => format!("{} not respond", does(&missing)),
         false => format!(
-            "{} not answer: without another one, partitions get no new leaders, and topics and settings cannot be changed",
+            "{} not respond: without another one, partitions get no new leaders, and topics and settings cannot be changed",
             does(&missing)
         ),
     };
@@ -86,20 +86,20 @@ fn does(controllers: &[String]) -> String {
 
 /// Without a leader of the quorum, brokers continue with the metadata that they have.
 fn without_leader(error: &ClientError, tried: &[TriedController]) -> Finding {
-    let text = "the controller does not answer: partitions get no new leaders, and topics and settings cannot be changed";
+    let text = "the controller does not respond: partitions get no new leaders, and topics and settings cannot be changed";
     let seen = tried.iter().map(|controller| {
         let found = match &controller.reached {
             Reached::Silent(reason) => reason.as_str(),
-            Reached::Answers | Reached::OtherCluster(_) => "it answers",
+            Reached::Answers | Reached::OtherCluster(_) => "it responds",
         };
         format!("controller {} at {}: {found}", controller.id, controller.address)
     });
     let silent = tried.iter().filter(|controller| !controller.answers());
     let silent: Vec<String> = silent.map(|controller| controller.id.to_string()).collect();
     let help = match silent.is_empty() {
-        true => "start its node; milena cluster describe shows which nodes do not answer".to_owned(),
+        true => "start its node; milena cluster describe shows which nodes do not respond".to_owned(),
         false => format!(
-            "{} not answer: start them until {} of {} run",
+            "{} not respond: start them until {} of {} run",
             does(&silent),
             tried.len() / 2 + 1,
             words::counted(tried.len(), "controller")
@@ -140,13 +140,13 @@ mod tests {
             [State::Fine, State::Warning]
         );
         let found = voters(&quorum(&[50_000, 49_900, 9_000]), 3);
-        assert!(found.text.starts_with("controller 3 does not answer: without another one"), "{found:?}");
+        assert!(found.text.starts_with("controller 3 does not respond: without another one"), "{found:?}");
         assert_eq!(
             (found.state, found.evidence),
             (State::Problem, vec!["2 of 3 controllers are left, and 2 are needed".to_owned()])
         );
         let found = voters(&quorum(&[50_000, 49_900, 49_900, 49_900, 9_000]), 3);
-        assert_eq!(found.text, "controller 5 does not answer");
+        assert_eq!(found.text, "controller 5 does not respond");
     }
 
     #[test]
@@ -159,12 +159,12 @@ mod tests {
         assert_eq!(
             found.evidence[1..],
             [
-                "controller 1 at h:1: it answers",
+                "controller 1 at h:1: it responds",
                 "controller 2 at h:2: refused",
                 "controller 3 at h:3: refused"
             ]
         );
-        let help = "controllers 2, 3 do not answer: start them until 2 of 3 controllers run";
+        let help = "controllers 2, 3 do not respond: start them until 2 of 3 controllers run";
         assert_eq!(found.help.as_deref(), Some(help));
         assert!(without_leader(&error, &[]).help.is_some());
     }

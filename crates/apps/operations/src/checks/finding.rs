@@ -65,7 +65,7 @@ impl Finding {
         };
         let seen = match error {
             ClientError::Timeout { address, api, after, .. } => {
-                format!("no answer to {api} from {address} within {} s", after.as_secs())
+                format!("no response to {api} from {address} within {} s", after.as_secs())
             }
             ClientError::Server { api, code, .. } => {
                 missing_right::of(api, *code).unwrap_or_else(|| error.to_string())

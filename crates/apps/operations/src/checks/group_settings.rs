@@ -37,7 +37,7 @@ fn finding(nodes: &[(&str, [bool; 2])]) -> Option<Finding> {
     } else if seen.is_empty() {
         return None;
     } else {
-        "some brokers do not know the groups of users, who get no group's rights there, and every group's denials"
+        "some brokers do not know the groups of users, who get no group's permissions there, and every group's denials"
     };
     let help = "give all nodes the same milena.user.groups.claim or milena.user.groups.certificate.field, and restart them";
     Some(Finding::new("group-acls", State::Warning, text).seen(named(&seen)).help(help))

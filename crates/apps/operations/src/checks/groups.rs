@@ -50,10 +50,8 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Result<Ve
             // Apache Kafka cannot explain the other groups either.
             Err(ClientError::NotMilena { .. }) if is_settled(group) => break,
             Err(ClientError::NotMilena { .. }) => {
-                let text = format!(
-                    "group {} is {}; only brokers of Milena can explain why",
-                    group.group, group.state
-                );
+                let text =
+                    format!("group {} is {}; only Milena brokers can explain why", group.group, group.state);
                 findings.push(
                     Finding::new("groups", State::Warning, text)
                         .help(format!("milena group describe {}", group.group)),

@@ -21,7 +21,7 @@ pub(super) async fn check(client: &RegistryClient) -> Finding {
     };
     match answer {
         Ok(Some(status)) => judge(&url, &status),
-        Ok(None) => Finding::new(CHECK, State::Fine, format!("{url} answers")),
+        Ok(None) => Finding::new(CHECK, State::Fine, format!("{url} responds")),
         Err(error) => Finding::unasked(CHECK, "the schema registry", &failure(error)),
     }
 }
@@ -37,7 +37,7 @@ fn judge(url: &str, status: &Json) -> Finding {
             .seen([format!("{count} of them, at {url}/milena/status")])
             .help("milena explain RegistryFault"),
         (fault, ..) => {
-            finding(State::Problem, "has a damaged topic, and its memory may be the only copy of the schemas")
+            finding(State::Problem, "has a corrupt topic, and its memory may be the only copy of the schemas")
                 .seen([line(fault)])
                 .help("do not restart it; milena explain RegistryFault")
         }

@@ -48,7 +48,7 @@ fn other_writers(acls: &[Acl]) -> Option<Finding> {
             format!("let only the registry's user write {NAME}, and no group of users: milena acl list")
         }
         0 | 1 => return None,
-        _ => format!("for each user but that of the registry: milena acl deny USER write --topic {NAME}"),
+        _ => format!("for each user except the registry's: milena acl deny USER write --topic {NAME}"),
     };
     let seen = allowed.iter().map(|acl| {
         let kind = if acl.pattern_type == PatternType::Prefixed { "prefix" } else { "topic" };

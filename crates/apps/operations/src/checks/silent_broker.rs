@@ -11,7 +11,7 @@ use crate::reached::{self, Reached};
 /// Tries to reach each controller that the `settings` of the silent broker name. `None`: this machine does not have its settings.
 #[io::boxed]
 pub async fn check_silent_broker(settings: Option<&NodeConfig>) -> Finding {
-    let text = "the broker accepts connections and does not answer: it waits for a majority of the controllers, opens its logs, or hangs";
+    let text = "the broker accepts connections but does not respond: it waits for a majority of the controllers, opens its logs, or hangs";
     let unexplained = Finding::new("brokers", State::Problem, text);
     let Some(settings) = settings else {
         return unexplained
@@ -44,7 +44,7 @@ pub async fn check_silent_broker(settings: Option<&NodeConfig>) -> Finding {
             .help(format!("the log of node {} and its page /readyz show what it does", settings.node_id));
     }
     let text = format!(
-        "node {} does not answer, and no majority of its controllers does: a broker cannot start without them",
+        "node {} does not respond, and no majority of its controllers does: a broker cannot start without them",
         settings.node_id
     );
     let help =

@@ -23,7 +23,7 @@ pub(super) async fn check(
     let answers = admin.excluding_brokers(away).describe_delegation_tokens_by_broker(None).await.ok()?;
     let seen = differences(&answers);
     let text =
-        "delegation.token.secret.key is not the same on all brokers, so some refuse logins with tokens";
+        "delegation.token.secret.key is not the same on all brokers, so some reject token authentication";
     let help = "set the same key on all brokers and controllers, and restart those that had another";
     (!seen.is_empty()).then(|| Finding::new("tokens", State::Problem, text).seen(named(&seen)).help(help))
 }

@@ -42,7 +42,7 @@ pub(super) fn check(
     let mut unready: Vec<_> =
         purging.map(|(id, _)| format!("node {id} still has the records of a lowered feature")).collect();
     let silent = registered.iter().filter(|it| !brokers.has_answer_of(it.id));
-    unready.extend(silent.map(|it| format!("node {} has not answered as a node of Milena", it.id)));
+    unready.extend(silent.map(|it| format!("node {} has not responded as a Milena node", it.id)));
     if !unready.is_empty() {
         let finding =
             Finding::new(CHECK, State::Skipped, "not every broker is known to be ready for Apache Kafka")
@@ -58,7 +58,7 @@ pub(super) fn check(
     let finding = Finding::new(
         CHECK,
         State::Fine,
-        "Apache Kafka can take over the brokers: their metadata has no feature of Milena",
+        "Apache Kafka can take over the brokers: their metadata has no Milena-specific feature",
     );
     Some(match apart.is_empty() {
         true => finding,

@@ -23,7 +23,7 @@ pub(super) async fn warn(admin: &Admin, caller: &Caller<'_>, changes: &[ConfigCh
         status.retention_ms.filter(|ms| *ms > after_ms && status.catalog_age_ms.is_some())
     {
         caller.warn(format!(
-            "the backup will reach back {} instead of {}: topics and records that were deleted before that leave it for good",
+            "the backup will reach back {} instead of {}: topics and records that were deleted before that leave it permanently",
             words::duration_ms(after_ms),
             words::duration_ms(before_ms)
         ));

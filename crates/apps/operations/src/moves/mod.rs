@@ -36,7 +36,7 @@ use crate::arguments::ChangeArguments;
 /// Options of the verbs that move replicas.
 #[derive(Args, Clone, Debug)]
 pub struct MoveArguments {
-    /// The bytes a second that each broker sends, and that it receives, for the moves, such as 200MB; or off
+    /// The bytes per second that each broker may send, and receive, for the moves, such as 200MB; or off
     /// [default: 50MiB].
     #[arg(long, value_name = "RATE", value_parser = Rate::parse)]
     pub throttle: Option<Rate>,

@@ -43,7 +43,7 @@ pub async fn check_cancellations(
     if !lossy.is_empty() {
         let size = holders::size_in_words(admin, &holdings, &lossy).await;
         caller.warn(format!(
-            "these partitions go back to replicas that are not in sync ({UNCLEAN}): {}\nThe records that these replicas lack \
+            "these partitions go back to replicas that are not in sync ({UNCLEAN}): {}\nRecords missing from these replicas \
              are lost. In the worst case, that is all: {size}",
             some_of(lossy)
         ));

@@ -74,7 +74,7 @@ pub(super) async fn wait(admin: &Admin, work: &Work, progress: Progress) -> Resu
             Err(error)
                 if (error.is_retriable() || error.is_about_connection())
                     && answered_at.elapsed() < OUTAGE_MAX => {}
-            Err(error) => return Err(Failure::from(error).with("the moves go on: milena balance --wait")),
+            Err(error) => return Err(Failure::from(error).with("the moves continue: milena balance --wait")),
         }
         sleep(PAUSE.max(asked_at.elapsed() * 10).min(PROGRESS_INTERVAL)).await;
     }
@@ -115,7 +115,7 @@ async fn line(admin: &Admin, look: &Look, copies: &[Copying], is_stalled: bool) 
     let away =
         look.cluster.nodes.iter().filter(|node| !look.reports.contains_key(&node.id)).map(|node| node.id);
     let cause = match (some_of(away), is_stalled) {
-        (away, _) if !away.is_empty() => format!("; no answer from node {away}"),
+        (away, _) if !away.is_empty() => format!("; no response from node {away}"),
         (_, true) => "; no progress: if producers write faster than the throttle, milena balance --wait --throttle RATE".to_owned(),
         (_, false) => String::new(),
     };

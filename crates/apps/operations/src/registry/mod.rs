@@ -32,8 +32,8 @@ pub(crate) const KIND: ServiceKind = ServiceKind {
 /// How to reach a schema registry.
 #[derive(Args, Clone, Debug)]
 pub struct RegistryArguments {
-    /// The schema registry; commas separate its nodes [default: that of --context, else schema.registry.url of
-    /// --command-config, else MILENA_REGISTRY, else that of the current context,
+    /// The schema registry URLs, separated by commas [default: the registry of --context, else schema.registry.url of
+    /// --command-config, else MILENA_REGISTRY, else the registry of the current context,
     /// else the one that the cluster knows, else port 8081 at the bootstrap servers].
     #[arg(long, alias = "schema-registry", value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
     pub registry: Option<String>,

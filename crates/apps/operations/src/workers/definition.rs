@@ -55,7 +55,7 @@ fn of_json(text: &str) -> Result<Definition, String> {
     if let Some(name) = json.get("name").and_then(Json::as_str)
         && config.insert("name".to_owned(), name.to_owned()).is_some_and(|inner| inner != name)
     {
-        return Err("the name in config differs from the name beside it".to_owned());
+        return Err("the name in config differs from the name next to it".to_owned());
     }
     let state = json.get("initial_state").filter(|it| **it != Json::Null);
     let target = state.map(|it| Target::from_str(it.as_str().unwrap_or_default(), true)).transpose();

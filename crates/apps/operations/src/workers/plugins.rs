@@ -56,7 +56,7 @@ pub async fn having<'a>(workers: &'a [Worker], class: &str) -> Result<Vec<&'a Wo
         let urls = Vec::from_iter(workers.iter().map(Worker::url)).join(" or ");
         let class = shortened(class);
         let meant = or_nearest(nearest(&class, all.iter().flat_map(Plugin::names)));
-        let message = format!("there is no plug-in {class} at {urls} (see milena connector plugins){meant}");
+        let message = format!("there is no plugin {class} at {urls} (see milena connector plugins){meant}");
         return Err(Failure::not_found("no-connector", message));
     }
     Ok(having)

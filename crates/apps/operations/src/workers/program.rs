@@ -18,7 +18,7 @@ pub fn program() -> Result<PathBuf, Failure> {
     let folders = std::env::var_os("PATH").unwrap_or_default();
     let in_path = std::env::split_paths(&folders).map(|folder| folder.join(PROGRAM));
     beside.into_iter().chain(in_path).find(|path| path.is_file()).ok_or_else(|| {
-        let missing = format!("the program {PROGRAM} is neither beside milena nor in PATH");
+        let missing = format!("the binary {PROGRAM} is neither next to milena nor in PATH");
         Failure::not_found("connect", missing).with(format!("in Milena's sources, {BUILD} builds it"))
     })
 }

@@ -170,7 +170,7 @@ impl Worker {
     /// The error for an unsuccessful response. Secrets in `message` are hidden.
     pub fn refusal(&self, status: StatusCode, message: &str) -> Failure {
         let said = match message {
-            "" => format!("it answers with {status}"),
+            "" => format!("it responds with {status}"),
             message => self.secrets.in_line(message),
         };
         let failure = |class| self.failure(class, &said);
@@ -196,7 +196,7 @@ impl Worker {
 
     /// The error for an answer without the expected members.
     pub fn unexpected(&self) -> Failure {
-        self.failure(FailureClass::Failed, &format!("its answer is not that of {}", self.noun()))
+        self.failure(FailureClass::Failed, &format!("its response is not from {}", self.noun()))
     }
 
     /// An error that names this worker.

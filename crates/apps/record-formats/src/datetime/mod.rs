@@ -54,7 +54,7 @@ fn parse_in_order(text: &str, order: Option<DateOrder>, remedy: &str) -> Result<
     }
     match written::read(text, order).ok_or_else(expected)? {
         Written::Iso(time) => parse(&time).ok_or_else(expected),
-        Written::Ambiguous => Err(format!("{text:?} may begin with the day or with the month: {remedy}")),
+        Written::Ambiguous => Err(format!("{text:?} may start with the day or with the month: {remedy}")),
         Written::Before1970(_) => {
             Err(format!("{text:?} is before 1970, where the timestamps of records begin"))
         }

@@ -138,7 +138,7 @@ impl Objects {
         self.object.push(byte);
         match byte {
             // Without this, an object that was cut off would take the following lines along.
-            b'\n' if self.is_text => return Err("a text in the object has no end".to_owned()),
+            b'\n' if self.is_text => return Err("a string in the object is not terminated".to_owned()),
             b'{' | b'[' if !self.is_text && !matches!(self.last, b':' | b',' | b'[') => {
                 return Err("the object has no end".to_owned());
             }
@@ -197,7 +197,7 @@ impl Objects {
             _ if self.object.is_empty() => {
                 format!(" (after object {}, at column {})", self.finished, self.column)
             }
-            _ => format!(" (object {}, which begins at column {})", self.finished + 1, self.first_column),
+            _ => format!(" (object {}, which starts at column {})", self.finished + 1, self.first_column),
         }
     }
 

@@ -65,7 +65,7 @@ fn check(text: &'static str, form: &Form, expected: &[&str]) {
 
 #[test]
 fn a_mistake_is_located_within_a_long_line_and_within_a_long_object() {
-    let in_line = "line 1: invalid JSON: expected value (object 2, which begins at column 10)";
+    let in_line = "line 1: invalid JSON: expected value (object 2, which starts at column 10)";
     check("[{\"ä\":1},{\"a\":NaN}]", &json(), &["1 NULL={\"ä\":1}", in_line]);
     check(
         "\n{\n\"a\":1,\n\"b\":NaN\n}",
@@ -174,7 +174,7 @@ fn json_objects_of_other_programs_are_values() {
 #[test]
 fn an_object_that_was_cut_off_takes_no_other_along() {
     for (cut, reason) in [
-        ("{\"id\":\"a", "a text in the object has no end"),
+        ("{\"id\":\"a", "a string in the object is not terminated"),
         ("{\"id\":1", "the object has no end (noticed in line 3)"),
     ] {
         let text = format!("{{\"id\":1}}\n{cut}\n{{\"id\":2}}\n{{\"id\":3}}\n");

@@ -107,7 +107,7 @@ impl Selection {
         {
             Ok(decoded) => return Ok(Some(decoded)),
             Err(error) if error.is_about_record() => {
-                Failure::runtime("not-decoded", error).with("--decode warns and goes on")
+                Failure::runtime("not-decoded", error).with("--decode warns and continues")
             }
             Err(error) => registry::failure(error),
         };

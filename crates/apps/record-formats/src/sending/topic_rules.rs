@@ -72,7 +72,7 @@ impl TopicRules {
     /// The error code that the broker would return, with the setting that causes it.
     pub fn check(&self, record: &ProducerRecord<'_>, now_ms: i64) -> Result<(), Failure> {
         let refused = |code: ErrorCode, reason: String| {
-            let message = format!("topic {} refuses the record: {reason}", record.topic);
+            let message = format!("topic {} rejects the record: {reason}", record.topic);
             Err(Failure::new(FailureClass::Refused, code.name(), message))
         };
         let bytes = HEADER_SIZE + BatchBuilder::record_size(0, 0, record.key, record.value, record.headers);

@@ -47,7 +47,7 @@ impl Login {
             Ok(Self::Passed)
         } else if http.has_logins {
             Err(
-                "a login goes to another machine only with TLS, milena.trusted.proxies or milena.cleartext.logins",
+                "credentials go to another machine only with TLS, milena.trusted.proxies or milena.cleartext.logins",
             )
         } else {
             Ok(Self::LeftOut)
@@ -92,7 +92,7 @@ pub(super) async fn send(
         Ok(Ok(outcome)) => outcome,
         Ok(Err(error)) if error.is_unsent() => Outcome::Undone(failed(&error.to_string())),
         Ok(Err(error)) => Outcome::Unknown(failed(&format!("{error}; the write may have taken effect"))),
-        Err(_) => Outcome::Unknown(failed("no answer in time; the write may still take effect")),
+        Err(_) => Outcome::Unknown(failed("no response in time; the write may still take effect")),
     }
 }
 

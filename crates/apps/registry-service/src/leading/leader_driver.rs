@@ -181,5 +181,7 @@ fn own(records: impl Fn(&Registry) -> Vec<Record> + Send + Sync + 'static) -> De
 }
 
 fn contested() -> Error {
-    unavailable("another program keeps writing to it; all nodes must have the same schema.registry.group.id")
+    unavailable(
+        "another application keeps writing to it; all nodes must have the same schema.registry.group.id",
+    )
 }

@@ -96,7 +96,7 @@ fn registration(call: &Call, registry: &Registry) -> Result<(Subject, SchemaRequ
     // Each context takes room in the end marker for ever, and that room is limited.
     let target = registry.follow_alias(&subject);
     if !registry.knows_context(&target) && !call.rights.allows(AlterConfigs, &Subject::default()) {
-        let right = "the right AlterConfigs or Describe on the cluster, which a new context needs";
+        let right = "the permission AlterConfigs or Describe on the cluster, which a new context needs";
         return Err(Error::Denied(right.to_owned()));
     }
     let request = schema(call, registry, &subject)?;

@@ -157,7 +157,7 @@ impl Exchange<'_> {
     async fn in_time(&self, asked: BoxFuture<'_, Result<(), Error>>) -> Result<(), Error> {
         timeout_at(self.deadline, asked)
             .await
-            .unwrap_or_else(|_| Err(unavailable("the brokers did not answer in time")))
+            .unwrap_or_else(|_| Err(unavailable("the brokers did not respond in time")))
     }
 
     fn ok(&self, body: String) -> Response {

@@ -184,7 +184,7 @@ fn differ(first: Uuid, second: Uuid) -> bool {
 }
 
 fn replaced(name: &str) -> String {
-    format!("{name} was deleted and created again")
+    format!("{name} was deleted and recreated")
 }
 
 fn report(problem: &Problem) {

@@ -131,7 +131,7 @@ impl SignOn {
         if answer.text("state") != Self::challenge(verifier)
             || answer.get("iss").is_some_and(|it| !self.is_issuer(it))
         {
-            return Err(refused("this answer is not for the login that this browser has begun; try again"));
+            return Err(refused("this response is not for the login that this browser started; try again"));
         }
         let Some(code) = answer.get("code") else {
             return Err(refused(&format!(
@@ -197,7 +197,7 @@ impl SignOn {
         Ok(Tokens {
             access: told["access_token"]
                 .as_str()
-                .ok_or_else(|| failed("its answer has no access token"))?
+                .ok_or_else(|| failed("its response has no access token"))?
                 .into(),
             refresh: told["refresh_token"].as_str().map(Secret::from),
             renews_at: began + life * 3 / 4,
@@ -243,7 +243,7 @@ impl SignOn {
                 "the provider says: {error:.100} {:.300}",
                 told["error_description"].as_str().unwrap_or_default()
             ))),
-            (status, _) => Err(failed(&format!("it answers with {status}"))),
+            (status, _) => Err(failed(&format!("it responds with {status}"))),
         }
     }
 }

@@ -16,11 +16,13 @@ pub(crate) const BUS_CHANGES: &[Change] = &[
     change(
         ["create-bus", "Create a bus"],
         &[
-            Field::new("bus", "Name", Text).hint("Also that of its topic, which may exist.").required(),
+            Field::new("bus", "Name", Text)
+                .hint("Also the name of its topic, which may already exist.")
+                .required(),
             Field { kind: Text, ..CONNECT },
             Field::new("partitions", "Partitions", Number).hint("Empty for the brokers' default."),
             Field::new("retention", "Keep events for", Text)
-                .hint("Such as 30 days. Replays reach back so far."),
+                .hint("Such as 30 days. Replays reach back this far."),
             DESCRIPTION,
         ],
         |values| {
@@ -74,7 +76,7 @@ pub(crate) const BUS_CHANGES: &[Change] = &[
         to_sources,
     ),
     Change {
-        loss: "The targets also get the events that they have got before, with new ids of delivery.",
+        loss: "The targets also get the events that they have already received, with new delivery ids.",
         ..change(
             ["start-replay", "Replay events"],
             &[
@@ -83,7 +85,7 @@ pub(crate) const BUS_CHANGES: &[Change] = &[
                 Field::new("from", "From", Time).required(),
                 Field::new("until", "Until", Time).hint("Empty for all that the bus has now."),
                 Field::new("rule", "Rules", Text).hint("Separated by spaces. Empty for all enabled rules."),
-                Field::new("rate", "Events in a second", Text).hint("Empty for 1000."),
+                Field::new("rate", "Events per second", Text).hint("Empty for 1000."),
             ],
             |values| {
                 let replay = with(command("bus replay", values), values, &["from", "until", "rate"]);

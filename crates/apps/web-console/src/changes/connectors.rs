@@ -92,7 +92,7 @@ pub(crate) const CONNECTOR_CHANGES: &[Change] = &[
         )
     },
     Change {
-        loss: "The records are written anew, so every group that reads their topic gets them.",
+        loss: "The records are produced again, so every group that reads their topic gets them.",
         then: |values| format!("/connector/dead-letters{}", identity(values)),
         ..change(
             "send-back-to-connector",
@@ -100,7 +100,8 @@ pub(crate) const CONNECTOR_CHANGES: &[Change] = &[
             &[
                 NAME,
                 CONNECT,
-                Field::new("letters", "Letters", Text).hint("Such as 0:17 1:5-9. Empty for all that wait."),
+                Field::new("letters", "Letters", Text)
+                    .hint("Such as 0:17 1:5-9. Empty for all pending dead letters."),
                 Field::new("destination", "To the topic", Text)
                     .hint("Empty for the partitions that they came from."),
             ],

@@ -31,9 +31,9 @@ const VARIABLES: Field =
 const ORDER: Field = Field::new(
     "order",
     "Order at a webhook",
-    Choice(&[("", "any"), ("key", "that of the bus, for each key")]),
+    Choice(&[("", "any"), ("key", "the order of the bus, for each key")]),
 );
-const RATE: Field = Field::new("rate", "Requests in a second", Text).hint("Empty for no limit.");
+const RATE: Field = Field::new("rate", "Requests per second", Text).hint("Empty for no limit.");
 const LETTERS: &[Field] = &[
     BUS,
     CONNECT,

@@ -34,7 +34,7 @@ const POLICIES: &[(&str, &str)] = &[
 
 const MODES: &[(&str, &str)] = &[
     ("readwrite", "READWRITE: changes are accepted"),
-    ("readonly", "READONLY: changes are refused"),
+    ("readonly", "READONLY: changes are rejected"),
     ("default", "the default"),
 ];
 

@@ -38,7 +38,7 @@ pub(super) const FIELDS: &[Field] = &[
     ),
     Field::new("headers", "Headers", Lines)
         .hint("NAME=VALUE on each line, or JSON as milena consume --json prints it."),
-    Field::new("partition", "Partition", Number).hint("Empty for that of the key."),
+    Field::new("partition", "Partition", Number).hint("Leave empty to partition by key."),
 ];
 
 /// The record that the user has entered in the form, before the record is sent.
@@ -159,7 +159,7 @@ impl<'a> Draft<'a> {
         let of_key = record.key.map(|key| partition_of_key(key, topic.partitions.len().max(1)).0);
         let elsewhere = self.partition.zip(of_key).filter(|(chosen, of_key)| chosen != of_key);
         let mut warnings = Vec::from_iter(elsewhere.map(|(chosen, of_key)| {
-            format!("the record goes to partition {chosen}, but Java's producer sends its key to partition {of_key}")
+            format!("the record goes to partition {chosen}, but the Java producer sends its key to partition {of_key}")
         }));
         if record.value.is_none() {
             warnings.extend(visit.wait(tombstones::without_effect(visit.admin(), record.topic)));

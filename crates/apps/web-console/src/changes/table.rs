@@ -15,14 +15,14 @@ const GROUP: Field = Field::new("group", "Group", Fixed);
 const PARTITION: Field = Field::new("partition", "Partition", Fixed);
 const NODE: Field = Field::new("node", "Node", Fixed);
 const THROTTLE: Field = Field::new("throttle", "Throttle", Text)
-    .hint("Bytes a second for each broker, such as 200MB, or off. Empty for 50MiB.");
+    .hint("Bytes per second for each broker, such as 200MB, or off. Empty for 50MiB.");
 const PARTITIONS: Field = Field::new("partitions", "Partitions", Number);
 const REPLICAS: Field = Field::new("replicas", "Replicas of each partition", Number);
 const SETTINGS: Field =
     Field::new("settings", "Settings", Lines).hint("One on each line, such as min.insync.replicas=2.");
 const USER: Field = Field::new("user", "User", Text).required();
 const NAME: Field = Field::new("name", "Name", Text).hint("* is every name. The cluster has none.");
-const PREFIX: Field = Field::new("prefix", "Every name that begins with this one", Flag);
+const PREFIX: Field = Field::new("prefix", "Every name that starts with this one", Flag);
 
 const SETTING: [Field; 3] = [
     Field::new("resource", "Kind", Fixed),
@@ -105,7 +105,7 @@ pub(crate) const CHANGES: &[Change] = &[
     },
     Change {
         name: "recreate-topic",
-        title: "Create the topic again",
+        title: "Recreate the topic",
         place: Place::Topics,
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
@@ -315,10 +315,11 @@ pub(crate) const CHANGES: &[Change] = &[
         name: "send-back",
         title: "Send dead letters back",
         place: Place::Groups,
-        loss: "The records are written anew, so every group that reads their topic gets them.",
+        loss: "The records are produced again, so every group that reads their topic gets them.",
         fields: &[
             GROUP,
-            Field::new("letters", "Letters", Text).hint("Such as 0:17 1:5-9. Empty for all that wait."),
+            Field::new("letters", "Letters", Text)
+                .hint("Such as 0:17 1:5-9. Empty for all pending dead letters."),
             Field::new("destination", "To the topic", Text)
                 .hint("Empty for the partitions that they came from."),
         ],
@@ -344,7 +345,7 @@ pub(crate) const CHANGES: &[Change] = &[
         name: "abort",
         title: "Abort the transaction",
         place: Place::Transactions,
-        loss: "Consumers of committed records will never see its records in this partition.",
+        loss: "read_committed consumers will never see its records in this partition.",
         fields: &[PARTITION, Field::new("start", "Its first offset", Fixed)],
         work: Commands(|values| {
             vec![
@@ -452,13 +453,13 @@ pub(crate) const CHANGES: &[Change] = &[
     },
     Change {
         name: "allow-streams",
-        title: "Allow an application of Kafka Streams",
+        title: "Allow a Kafka Streams application",
         place: Place::Access,
         loss: "",
         fields: &[
             USER,
             Field::new("application", "Application id", Text)
-                .hint("It gets every topic, group and transactional id that begins so.")
+                .hint("It gets access to every topic, group and transactional id with this prefix.")
                 .required(),
             Field::new("inputs", "Topics that it reads", Lines).required(),
             Field::new("outputs", "Topics that it writes", Lines),
@@ -548,7 +549,7 @@ pub(crate) const CHANGES: &[Change] = &[
         name: "delete-user",
         title: "Delete the user",
         place: Place::Access,
-        loss: "The user can no longer log in. Its ACLs stay.",
+        loss: "The user can no longer authenticate. Its ACLs stay.",
         fields: &[Field::new("user", "User", Fixed)],
         work: Commands(|values| vec![Command::new("user delete").argument(values.text("user"))]),
         then: |_| "/users".to_owned(),

@@ -66,7 +66,7 @@ impl Frame<'_> {
                 "connect" => "The Connect worker is down or unreachable",
                 "schema-registry" => "The schema registry is down or unreachable",
                 "jms" => "The JMS server is down or unreachable",
-                _ => "No answer from the cluster",
+                _ => "No response from the cluster",
             },
             _ => "This did not work",
         });

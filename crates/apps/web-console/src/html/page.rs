@@ -255,7 +255,7 @@ impl Page {
                 self.data("why", answer.clone());
             }
             (_, Some(failure)) if failure.is_unsupported() => {
-                self.html(html! { p.quiet { "Only brokers of Milena can tell what something waits for." } });
+                self.html(html! { p.quiet { "Only Milena brokers can report what something waits for." } });
             }
             (_, failure) => failure.iter().for_each(|failure| self.failure(failure)),
         }

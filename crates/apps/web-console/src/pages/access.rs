@@ -32,7 +32,7 @@ pub(crate) fn acls(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit);
     page.actions.extend(additions(visit, ""));
     page.more_actions.extend(visit.change(
-        "Allow an application of Kafka Streams",
+        "Allow a Kafka Streams application",
         "allow-streams",
         &Query::default(),
     ));
@@ -108,7 +108,7 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
         )
         .with(&delete),
     );
-    page.heading("May a user do this?");
+    page.heading("Check a permission");
     page.html(html! {
         form.card action={ (visit.href(&visit.path)) "#answer" } {
             div.fields { @for field in fields { (form::field(field, asked)) } }

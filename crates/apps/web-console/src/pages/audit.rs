@@ -23,7 +23,7 @@ const FILTERS: [Field; 5] = [
     Field::new("since", "Since", Kind::Text).hint("Such as 2h, or 2026-11-21T15:00:00Z."),
     Field::new("until", "Until", Kind::Text),
 ];
-const REFUSED: Field = Field::new("refused", "Only refusals", Kind::Flag);
+const REFUSED: Field = Field::new("refused", "Only denied requests", Kind::Flag);
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let mut page = access::page(visit);

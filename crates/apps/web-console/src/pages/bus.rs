@@ -62,7 +62,7 @@ pub(crate) fn sources(visit: &Visit) -> Result<Page, Failure> {
     let delete = |row: &Value| {
         Vec::from_iter(visit.change("Delete", "delete-source", &own.clone().with("name", text(row, "name"))))
     };
-    let table = Table::new("sources", Named::Nothing, "The bus takes no signed webhooks.").with(&delete);
+    let table = Table::new("sources", Named::Nothing, "The bus accepts no signed webhooks.").with(&delete);
     page.result(visit, &visit.run(&command("bus sources", &own)), table);
     Ok(page)
 }

@@ -35,7 +35,7 @@ fn with_letters(mut page: Page, visit: &Visit, own: &Query) -> Result<Page, Fail
         page.data(key, answer.at(key).cloned());
     }
     if total == "0" {
-        page.html(html! { p.empty { "No dead letters wait." } });
+        page.html(html! { p.empty { "There are no pending dead letters." } });
         return Ok(page);
     }
     page.actions.extend(visit.change("Send all back", "send-back-to-target", own));
@@ -57,7 +57,7 @@ fn with_letters(mut page: Page, visit: &Visit, own: &Query) -> Result<Page, Fail
                     span { (text(letter, "error")) }
                 }
                 (parts::facts(None, FACTS, letter))
-                @if text(letter, "event").is_empty() { p { "The letter has only the place of its event." } }
+                @if text(letter, "event").is_empty() { p { "The dead letter has only the position of its event." } }
                 @else { pre { (text(letter, "event")) } }
             }
         }

@@ -137,7 +137,7 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
         if let (Some(key), Some(value)) = (&found.key, &found.value)
             && without_secrets(&key.bytes, &value.bytes).is_some()
         {
-            return Err(Failure::unparsed("this record has secrets of Connect, which a form would show"));
+            return Err(Failure::unparsed("this record has Connect secrets, which a form would show"));
         }
         values = send::with_partition_of(visit, &found, send::fields_of(&found, values))?;
     }
@@ -220,7 +220,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query, id: u64) -> Result<Pa
     page.html(html! {
         @for warning in &warnings { p.finding.bad { strong { "Warning: " } (warning) "." } }
         @if !change.loss.is_empty() { p.finding { (change.loss) } }
-        h2 { "The same in a shell" }
+        h2 { "Equivalent command" }
         pre #command data-copy { (commands.join("\n")) }
         (carrying(visit, values, buttons))
     });

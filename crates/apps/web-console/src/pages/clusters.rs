@@ -41,7 +41,7 @@ pub(crate) fn show(frame: &Frame<'_>) -> Response {
         });
         match &summary {
             Some(Ok(summary)) if super::text(summary, "is_partial") == "true" => {
-                page.partial("Some figures of this cluster are missing.")
+                page.partial("Some metrics of this cluster are missing.")
             }
             Some(Err(failure)) => page.failure(failure),
             _ => {}

@@ -140,9 +140,9 @@ fn settings(visit: &Visit, area: &Field, values: &Query) -> Html {
         @for input in inputs { (input) }
         (form::field(&area, &Query::of("settings", rest)))
         @if let Some(plugin) = plugin {
-            p { a href=(visit.href(format!("/connector-plugin{plugin}"))) target="_blank" { "All settings of the plug-in" } }
+            p { a href=(visit.href(format!("/connector-plugin{plugin}"))) target="_blank" { "All settings of the plugin" } }
         } @else {
-            p { a href=(visit.href("/connector-plugins")) { "Or begin with the form of a plug-in" } }
+            p { a href=(visit.href("/connector-plugins")) { "Or start with the form of a plugin" } }
         }
     }
 }

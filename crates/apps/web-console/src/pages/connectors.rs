@@ -38,14 +38,14 @@ pub(crate) fn plugins(visit: &Visit) -> Result<Page, Failure> {
     let is_all = visit.query.has("all");
     let flag =
         html! { label { input type="checkbox" name="all" checked[is_all]; "Transforms and converters" } };
-    page.html(form::find(visit, "Find plug-ins by name", flag));
+    page.html(form::find(visit, "Find plugins by name", flag));
     let actions = |row: &Value| {
         let given = Query::of("class", text(row, "name")).with("connect", text(row, "connect"));
         let is_connector = matches!(text(row, "type").as_str(), "source" | "sink");
         Vec::from_iter(visit.change("Create", CREATE, &given).filter(|_| is_connector))
     };
     let mut result = found(&mut page, visit, &Command::new("connector plugins").flag_if("all", is_all))?;
-    let table = Table::new("plugins", Named::Plugin, "No plug-in matches.").with(&actions);
+    let table = Table::new("plugins", Named::Plugin, "No plugin matches.").with(&actions);
     result.report = result.report.map(|report| Report::many(report.items, View::Table(PLUGINS)));
     page.result(visit, &result, table);
     Ok(page)

@@ -94,7 +94,7 @@ fn export(
             Ok(Next::Read)
         })?;
         if visit.describe_anew(topic)?.id != id {
-            return Err(Failure::not_found("topic", "the topic was deleted and created again"));
+            return Err(Failure::not_found("topic", "the topic was deleted and recreated"));
         }
         sink.blocking_send(chunk).map_err(failed)
     };

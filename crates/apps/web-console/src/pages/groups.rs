@@ -92,7 +92,7 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
 pub(super) fn warn_if_partial(page: &mut Page, figures: &Figures) {
     if figures.is_partial {
         page.partial(
-            "A broker or a partition does not answer: groups may be missing, and lags and sizes too small.",
+            "A broker or a partition does not respond: groups may be missing, and lags and sizes too small.",
         );
     }
     if figures.group_count > figures.groups.len() {
@@ -257,7 +257,7 @@ fn reason(flow: Flow, written: Option<f64>, members: usize) -> Option<String> {
     let rates =
         format!("It commits {} records per second, and {} are written", rounded(read), rounded(written));
     Some(match () {
-        () if read == 0.0 && members == 0 => "Nobody reads: the group has no members.".to_owned(),
+        () if read == 0.0 && members == 0 => "Nothing is consuming: the group has no members.".to_owned(),
         // A reset moves the offsets once, which is no rate.
         () if members == 0 => {
             "The group has no members. Its offsets were just reset, or a consumer commits them without joining.".to_owned()

@@ -21,7 +21,7 @@ const TOPICS: &[Column] = &[
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Nodes, "Links").live();
     let links = visit.run(&Command::new("link list"));
-    let none = "This cluster copies no other. milena link create begins that.";
+    let none = "This cluster has no links to other clusters. Create one with milena link create.";
     page.result(visit, &links, Table::new("links", Named::Nothing, none));
     for (number, link) in links.items().iter().enumerate() {
         let rows = |key| link.at(key).map_or(&[][..], Value::items);

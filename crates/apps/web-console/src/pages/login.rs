@@ -50,7 +50,7 @@ pub(crate) fn ask(
             }
             @if cluster.has_users() && !cluster.settings.takes_passwords() {
             } @else if cluster.has_users() {
-                p { "Use your user and password of the cluster. Its ACLs decide what you can see and change." }
+                p { "Use your user name and password for the cluster. Its ACLs decide what you can see and change." }
                 div.field {
                     label for="user" { "User" }
                     input #user name="user" required autofocus autocomplete="username" autocapitalize="off";
@@ -110,7 +110,7 @@ pub(crate) fn log_in(
             let login = cluster.log_in(user, &password, form.has("plain"), &console.runtime);
             match &login {
                 Err(failure) if failure.is_denied() => {
-                    tracing::info!(%peer, cluster = cluster.name(), "a login at the console was refused");
+                    tracing::info!(%peer, cluster = cluster.name(), "a login at the console was rejected");
                 }
                 _ => console.throttle.forgive(attempt),
             }
@@ -163,7 +163,7 @@ pub(crate) fn from_provider(
     let log_in = || {
         let verifier = kept
             .get("verifier")
-            .ok_or_else(|| refused("this browser has begun no login in the last ten minutes; try again"))?;
+            .ok_or_else(|| refused("this browser has started no login in the last ten minutes; try again"))?;
         let grant = block_in(
             &console.runtime,
             provider(console, cluster)?.redeem(answer, verifier, &callback(console, request)),

@@ -30,7 +30,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     page.result(
         visit,
         &disks,
-        Table::new("directories", Named::Nothing, "No broker has answered.").with(&action),
+        Table::new("directories", Named::Nothing, "No broker has responded.").with(&action),
     );
     Ok(page)
 }

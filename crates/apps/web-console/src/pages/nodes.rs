@@ -41,12 +41,8 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     page.actions.extend(visit.change("Elect the preferred leaders", "elect", &Query::default()));
     let parts = [
         ("Brokers", "node list", Table::new("brokers", Named::Node, "There are no brokers.")),
-        ("Quorum of controllers", "cluster quorum", Table::new("quorum", Named::Nothing, "")),
-        (
-            "Moves of partitions",
-            "partition list-moves",
-            Table::new("moves", Named::Partition, "Nothing moves."),
-        ),
+        ("Controller quorum", "cluster quorum", Table::new("quorum", Named::Nothing, "")),
+        ("Partition moves", "partition list-moves", Table::new("moves", Named::Partition, "Nothing moves.")),
         ("Features", "feature list", Table::new("features", Named::Nothing, "There are no features.")),
     ];
     // The commands run in parallel, because in an outage each command may wait until its timeout.

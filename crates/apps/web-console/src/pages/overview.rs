@@ -109,7 +109,7 @@ fn findings(page: &mut Page, sample: &Sample) {
         @if sample.findings.is_none() {
             p.empty { "The cluster is being checked." }
         } @else if wrong.is_empty() && is_limited {
-            p.empty { "You may not check the whole cluster. What you may see is in order." }
+            p.empty { "You may not check the whole cluster. What you may see is healthy." }
         } @else if wrong.is_empty() {
             p.finding.good { strong { "Nothing is wrong." } " Brokers, partitions, disks" (checked(sample)) " and groups were checked " (age) " ago." }
         } @else {

@@ -36,7 +36,7 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     if result.failure.take_if(is_of_kafka).is_some() {
         page.html(html! {
             p.finding {
-                "Brokers of Apache Kafka do not tell which records are locked, by whom, and how often they were delivered. "
+                "Apache Kafka brokers do not report which records are locked, by whom, and how often they were delivered. "
                 @if result.items().is_empty() { "The lag in the overview includes these records." }
                 @else { "The partitions that they lead are missing here." }
             }
@@ -96,7 +96,7 @@ pub(super) fn letters(
         false => (
             "Also show those that were sent back",
             visit.query.clone().with("all", "on"),
-            "No dead letter waits.",
+            "There are no pending dead letters.",
         ),
     };
     page.html(html! { p { a href=(visit.here(&query)) { (other) } } });

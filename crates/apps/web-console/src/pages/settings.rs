@@ -63,7 +63,7 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     let result = describe(visit, resource, name).existing()?;
     let category = |row: &Value| setting_category::of(&text(row, "name"));
     let choice = form::choice_among(visit, "category", "Category", result.items().iter().map(category));
-    page.html(form::find(visit, "Find settings by name or meaning", choice));
+    page.html(form::find(visit, "Find settings by name or description", choice));
     if let Some(failure) = &result.failure {
         page.failure(failure);
         return Ok(());

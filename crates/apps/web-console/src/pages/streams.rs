@@ -71,7 +71,7 @@ pub(crate) fn topology(visit: &Visit) -> Result<Page, Failure> {
         // `UnsupportedApi` and `Malformed` mean that there is no topology description. The client returns these errors when it cannot encode
         // the request for a broker older than Kafka 4.4.
         Ok(_) | Err(ClientError::UnsupportedApi { .. } | ClientError::Malformed { .. }) => Err(
-            "The coordinator has no description of them. Members of Kafka Streams 4.4 send one; brokers of Apache Kafka need a plug-in to keep it.",
+            "The coordinator has no description of them. Kafka Streams 4.4 members send one; Apache Kafka brokers need a plugin to keep it.",
         ),
         Err(error) => return Err(error.into()),
     };

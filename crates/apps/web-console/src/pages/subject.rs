@@ -53,7 +53,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         // These changes would apply to the subject without the whitespace.
         page.actions.clear();
         page.more_actions.clear();
-        page.html(maud::html! { p.finding { "The name of this subject begins or ends with whitespace." } });
+        page.html(maud::html! { p.finding { "The name of this subject starts or ends with whitespace." } });
     }
     page.more_actions.extend(visit.change("Delete the subject", "delete-schemas", &own));
     let [version, id, schema_type] = ["version", "id", "type"].map(|key| (key, item.at(key).cloned().into()));

@@ -60,7 +60,7 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
         ("Create a topic like this one", "create-topic", &like),
         ("Delete records before a time", "shorten-topic", &own),
         ("Delete all records", "empty-topic", &own),
-        ("Delete and create again", "recreate-topic", &like.clone().with("topic", topic)),
+        ("Delete and recreate", "recreate-topic", &like.clone().with("topic", topic)),
         ("Delete the topic", "delete-topic", &own),
     ];
     page.more_actions
@@ -163,7 +163,7 @@ pub(crate) fn tier(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit)?.live();
     let result = visit.run(&Command::new("topic tier").argument(visit.topic()?)).found()?;
     let headings = [
-        ("bills", "Estimated cost of a month, in US dollars or the currency of your prices"),
+        ("bills", "Estimated monthly cost, in US dollars or the currency of your prices"),
         ("partitions", "Partitions"),
         ("waits", "What waits for the tier"),
         ("diskless_waits", "Other waits"),

@@ -17,7 +17,7 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     page.html(html! {
         p.quiet {
             "A transaction hangs if it is open in a partition, its producer is silent, and no coordinator will end it. "
-            "Consumers of committed records cannot read beyond it."
+            "It blocks read_committed consumers."
         }
         form.bar action=(visit.href(&visit.path)) {
             label for="silent" { "Silent for" }

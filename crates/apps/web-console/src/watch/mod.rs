@@ -146,7 +146,7 @@ impl Watch {
             is_fresh(state) && state.latest.as_ref().is_some_and(is_checked)
         });
         let silent =
-            || Failure::new(FailureClass::Unanswered, "unanswered", "the cluster has not answered yet");
+            || Failure::new(FailureClass::Unanswered, "unanswered", "the cluster has not responded yet");
         self.0.state.lock().latest.clone().ok_or_else(silent)
     }
 

@@ -160,7 +160,7 @@ impl Admin {
         whole(DescribeQuorumRequest::API, answer.error_code)?;
         let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next();
         let partition = partition.ok_or_else(|| {
-            ClientError::malformed(DescribeQuorumRequest::API, "no answer for the metadata log".to_owned())
+            ClientError::malformed(DescribeQuorumRequest::API, "no response for the metadata log".to_owned())
         })?;
         outcome(METADATA_TOPIC, partition.error_code, partition.error_message.clone(), "DESCRIBE")?;
         Ok((partition, answer.nodes))

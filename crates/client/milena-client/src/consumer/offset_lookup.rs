@@ -87,7 +87,7 @@ async fn ask(
         }
     }
     match missing.iter().find(|partition| !found.contains_key(**partition)) {
-        Some(partition) => Err(ClientError::malformed("ListOffsets", format!("no answer for {partition}"))),
+        Some(partition) => Err(ClientError::malformed("ListOffsets", format!("no response for {partition}"))),
         None => Ok(()),
     }
 }

@@ -112,6 +112,6 @@ async fn attempt(
     match begun.expect("acks=all has a response").await?.remove(partition) {
         Some(answer) if answer.code == ErrorCode::DuplicateSequenceNumber => Ok(()),
         Some(answer) => outcome(&subject, answer.code.code(), answer.message, "WRITE"),
-        None => Err(ClientError::malformed("Produce", format!("no answer for {subject}"))),
+        None => Err(ClientError::malformed("Produce", format!("no response for {subject}"))),
     }
 }

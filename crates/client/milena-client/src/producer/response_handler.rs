@@ -55,7 +55,7 @@ impl ResponseHandler<'_> {
                     self.handle_failure(batch, ClientError::topic(subject, code, message));
                 }
                 None => {
-                    let reason = format!("no answer for {}", batch.partition);
+                    let reason = format!("no response for {}", batch.partition);
                     self.handle_failure(batch, ClientError::malformed("Produce", reason));
                 }
             }

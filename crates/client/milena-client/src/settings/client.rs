@@ -21,7 +21,7 @@ impl ClientConfig {
     ) -> Result<Self, SettingError> {
         let values = Values::new(ClientKind::Admin, settings)?;
         if values.number("retries", 0)? != i32::MAX {
-            let reason = "calls are tried again until default.api.timeout.ms is over";
+            let reason = "calls are retried until default.api.timeout.ms is over";
             let value = values.text("retries").to_owned();
             return Err(SettingError::NotServed { key: "retries", value, reason });
         }

@@ -31,7 +31,7 @@ pub(super) async fn check(
             )));
         }
         policy => {
-            tracing::warn!(%partition, %start, policy, "the changelog has lost its oldest records, and the store may lack rows")
+            tracing::warn!(%partition, %start, policy, "the changelog has lost its oldest records, and the store may be missing rows")
         }
     }
     Ok(())

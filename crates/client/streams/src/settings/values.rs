@@ -58,5 +58,5 @@ impl Values {
 }
 
 pub(super) fn refused(key: &str, reason: &str) -> StreamsError {
-    StreamsError::Setting(format!("the setting {key} is refused: {reason}"))
+    StreamsError::Setting(format!("the setting {key} is rejected: {reason}"))
 }

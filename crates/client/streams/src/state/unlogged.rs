@@ -43,7 +43,7 @@ impl Lease {
             };
             tracing::warn!(
                 store = store.name, input = %start.partition, offset = %start.offset,
-                "the store begins empty: it has no changelog, and no local state for this offset"
+                "the store starts empty: it has no changelog, and no local state for this offset"
             );
             store.restorer(self.keyspace()).wipe()?;
             self.update(|progress| progress.emptied_stores.push(store.name.clone()));

@@ -65,7 +65,7 @@ async fn look(shared: &Shared, first: &KnownTopics) -> Result<Vec<TopicName>, Fa
     let is_replaced =
         |name: &&TopicName| first.get(*name).zip(known.get(*name)).is_some_and(|(old, new)| old.id != new.id);
     if let Some(name) = missing.iter().find(is_replaced) {
-        return Err(StreamsError::Topics(format!("{name} was deleted and created again; start again")).into());
+        return Err(StreamsError::Topics(format!("{name} was deleted and recreated; start again")).into());
     }
     missing.extend(source_topics(&shared.topology));
     missing.retain(|name| !known.contains_key(name));

@@ -132,7 +132,7 @@ async fn check_drained(takeover: &Takeover, topics: &[TopicName]) -> Result<(), 
     for (partition, range) in &mut ranges {
         if range.end < ends[partition] {
             return Err(StreamsError::Migration(format!(
-                "{partition} has an open transaction; try again after transaction.timeout.ms"
+                "{partition} has an open transaction; retry after transaction.timeout.ms"
             )));
         }
         // A task begins at the start if its offset does not exist.

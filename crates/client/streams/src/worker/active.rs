@@ -64,7 +64,7 @@ impl Active {
         let gap = continuity.check(&starts).err();
         match &gap {
             Some(error) if !shared.settings.allows_recreated_topics => return Err(error.clone().into()),
-            Some(_) => tracing::warn!(task = %id, "the task continues with a topic that was created again"),
+            Some(_) => tracing::warn!(task = %id, "the task continues with a topic that was recreated"),
             None => {}
         }
         if let Some(state) = &state {

@@ -42,7 +42,10 @@ impl Continuity {
         let problem = if let Some(start) = starts.iter().find(is_foreign) {
             format!("the committed offset of {} is from an earlier topic of that name", start.partition)
         } else if starts.iter().any(has_read) && starts.iter().all(|it| denies(self.changelog_stamp(), it)) {
-            format!("one of the changelogs {} was created again, and may lack rows", names(&self.changelogs))
+            format!(
+                "one of the changelogs {} was recreated, and may be missing rows",
+                names(&self.changelogs)
+            )
         } else {
             return Ok(());
         };

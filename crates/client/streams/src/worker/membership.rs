@@ -25,7 +25,9 @@ pub(super) fn check(
         return Err(StreamsError::ShutdownRequested(text).into());
     }
     let with_advice = |text| {
-        format!("{text} (internal topics need the right CREATE, and enough brokers for replication.factor)")
+        format!(
+            "{text} (internal topics need the CREATE permission, and enough brokers for replication.factor)"
+        )
     };
     let missing = text(Status::MissingSourceTopics).or(text(Status::MissingInternalTopics).map(with_advice));
     if missing.is_none() {

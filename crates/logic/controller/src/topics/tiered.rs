@@ -60,7 +60,7 @@ impl Controller {
         let ids = lacking.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         let reason = format!(
             "remote.storage.enable=true: these brokers have no remote storage: {ids}; restart them with \
-             remote.log.storage.system.enable=true and the settings of the store"
+             remote.log.storage.system.enable=true and the object storage settings"
         );
         Err(ControllerError::InvalidConfig { reason })
     }

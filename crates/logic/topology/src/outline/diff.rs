@@ -85,7 +85,7 @@ impl fmt::Display for Diff {
         if self.needs_migration {
             writeln!(
                 f,
-                "A streams group refuses the new topology. Stop all instances, and migrate the group with its offsets."
+                "A streams group rejects the new topology. Stop all instances, and migrate the group with its offsets."
             )?;
         }
         Ok(())

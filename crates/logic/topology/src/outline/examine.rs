@@ -69,7 +69,7 @@ impl Sample<'_> {
         let store = &graph.stores[id];
         let restored = store.description.restorer(Arc::new(MemoryKeyspace::default())).apply(self.record);
         restored
-            .map_err(|error| (FindingKind::Undecodable, format!("the store refuses the record: {error}")))?;
+            .map_err(|error| (FindingKind::Undecodable, format!("the store rejects the record: {error}")))?;
         let parts = self.record.key.and_then(|key| store.description.layout.parts(key, self.record.value));
         let Some((key, value)) = parts else { return Ok(()) };
         // The codecs of a store see no headers.

@@ -60,8 +60,8 @@ impl fmt::Display for FindingKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::MissingSource => "The application would not start. Correct the name, or create the topic.",
-            Self::NoOffsets => "Reading would begin where auto.offset.reset says. Check the id of the application.",
-            Self::EmptyStore => "The store would begin empty. If it has a predecessor, give it that name.",
+            Self::NoOffsets => "Reading would start where auto.offset.reset says. Check the id of the application.",
+            Self::EmptyStore => "The store would start empty. If it has a predecessor, give it that name.",
             Self::UnreadChangelog => "Its state would not be used. To keep it, give a store this name.",
             Self::PartitionCount => "The tasks would not run. Keep the number of partitions, or use another name.",
             Self::Undecodable => "The formats differ. Use the codecs, and the kind of store, that wrote the topic.",

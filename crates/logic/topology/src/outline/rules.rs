@@ -22,13 +22,13 @@ const NO_EFFECT: Consequence = (Harmless, "State and offsets stay.");
 
 pub(super) fn added(kind: Kind) -> Consequence {
     match kind {
-        Kind::Application => (Loss, "It begins without offsets and without state."),
+        Kind::Application => (Loss, "It starts without offsets and without state."),
         Kind::Input => (Review, "Without a committed offset, it is read from where its offset reset says."),
         Kind::GlobalStore => (Harmless, "Each instance loads its whole topic before processing begins."),
         Kind::Repartition => {
             (Harmless, "The topic is created, and gets the records from the committed offsets on.")
         }
-        Kind::Store => (Review, "It begins empty, and lacks the input before the committed offsets."),
+        Kind::Store => (Review, "It starts empty, and lacks the input before the committed offsets."),
         Kind::Output => {
             (Harmless, "The topic must exist, and gets the results from the committed offsets on.")
         }
@@ -59,14 +59,14 @@ pub(super) fn changed(kind: Kind, fact: &str, new: &Facts) -> Consequence {
             Review,
             "Other tasks restore it from its changelog, which needs as many partitions as there are tasks.",
         ),
-        (Kind::Store, "subtopology") => (Loss, "It has no changelog, so its new tasks begin empty."),
+        (Kind::Store, "subtopology") => (Loss, "It has no changelog, so its new tasks start empty."),
         (_, "subtopology") => (Harmless, "Other tasks continue at its committed offsets."),
         (_, "changelog") if is_logged => {
             (Loss, "The store is restored from the new changelog, which lacks its state.")
         }
         (_, "changelog") => (Loss, "The state is lost when a task moves."),
         (_, "kind" | "windows") => {
-            (Loss, "The existing state does not fit. Give the store a new name; it then begins empty.")
+            (Loss, "The existing state does not fit. Give the store a new name; it then starts empty.")
         }
         (Kind::Store, "from") => {
             (Review, "The state stays. It is only found if each key keeps its partition.")

@@ -5,10 +5,10 @@ use crate::node_key::Mark::*;
 use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, no_effect, only, refused};
 
-const PLUG_IN: &str = "a plug-in class";
+const PLUG_IN: &str = "a plugin class";
 pub(crate) const ALWAYS_OFFLOADED: &str = "assignments are always computed in the background";
 pub(crate) const IN_LINE: &str = "the assignment of a share group is computed during a heartbeat";
-const AT_ONCE: &str = "a coordinator appends each write at once";
+const AT_ONCE: &str = "a coordinator appends each write immediately";
 const NO_THREADS: &str = "a coordinator works on the threads of its callers";
 
 #[rustfmt::skip]
@@ -111,7 +111,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("share.coordinator.state.topic.segment.bytes", Int, Some("104857600"), AtLeast(1)),
     no_effect("share.coordinator.threads", Int, Some("1"), AtLeast(1), NO_THREADS),
     implemented("share.coordinator.write.timeout.ms", Int, Some("5000"), AtLeast(1)),
-    no_effect("share.fetch.purgatory.purge.interval.requests", Int, Some("1000"), Any, "a request that has ended is removed at once"),
+    no_effect("share.fetch.purgatory.purge.interval.requests", Int, Some("1000"), Any, "a request that has ended is removed immediately"),
     implemented("transaction.abort.timed.out.transaction.cleanup.interval.ms", Int, Some("10000"), AtLeast(1)),
     implemented("transaction.max.timeout.ms", Int, Some("900000"), AtLeast(1)),
     implemented("transaction.partition.verification.enable", Boolean, Some("true"), Any).with(&[Dynamic]),

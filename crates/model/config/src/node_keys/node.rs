@@ -6,7 +6,7 @@ use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, no_effect, not_yet, only, refused};
 use crate::replication_config::RACK_AWARE_SELECTOR;
 
-const PLUG_IN: &str = "a plug-in class";
+const PLUG_IN: &str = "a plugin class";
 const STABLE: &str = "only stable versions are served, and share groups and streams groups need no others";
 /// Their names are resolved before the settings are read as a whole.
 const CONFIG_PROVIDERS: &[&str] = &[

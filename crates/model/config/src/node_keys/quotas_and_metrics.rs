@@ -5,7 +5,7 @@ use crate::node_key::Mark::*;
 use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, not_yet, refused};
 
-const PLUG_IN: &str = "a plug-in class";
+const PLUG_IN: &str = "a plugin class";
 const METRICS: &str = "metrics";
 
 #[rustfmt::skip]

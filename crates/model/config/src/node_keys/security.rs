@@ -5,7 +5,7 @@ use crate::node_key::Mark::*;
 use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, no_effect, not_yet, only, refused};
 
-const PLUG_IN: &str = "a plug-in class";
+const PLUG_IN: &str = "a plugin class";
 const NO_KINIT: &str = "tickets are renewed without kinit";
 
 /// Classes of Kafka and Java whose work is done here, also by older names.
@@ -121,7 +121,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("ssl.endpoint.identification.algorithm", Text, Some("https"), Any).with(&[PerBroker]),
     only("ssl.engine.factory.class", Class, None, Any, classes::ENGINES).with(&[PerBroker]),
     implemented("ssl.key.password", Password, None, Any).with(&[PerBroker, Renewed]),
-    no_effect("ssl.keymanager.algorithm", Text, Some("SunX509"), Any, "it chooses between implementations of Java").with(&[PerBroker]),
+    no_effect("ssl.keymanager.algorithm", Text, Some("SunX509"), Any, "it chooses between Java implementations").with(&[PerBroker]),
     implemented("ssl.keystore.certificate.chain", Password, None, Any).with(&[PerBroker, Renewed]),
     implemented("ssl.keystore.key", Password, None, Any).with(&[PerBroker, Renewed]),
     implemented("ssl.keystore.location", Text, None, Any).with(&[PerBroker, Renewed]),
@@ -130,8 +130,8 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("ssl.principal.mapping.rules", Text, Some("DEFAULT"), Any),
     implemented("ssl.protocol", Text, Some("TLSv1.3"), Any).with(&[PerBroker]),
     only("ssl.provider", Text, None, Any, classes::PROVIDERS).with(&[PerBroker]),
-    no_effect("ssl.secure.random.implementation", Text, None, Any, "it chooses between implementations of Java").with(&[PerBroker]),
-    no_effect("ssl.trustmanager.algorithm", Text, Some("PKIX"), Any, "it chooses between implementations of Java").with(&[PerBroker]),
+    no_effect("ssl.secure.random.implementation", Text, None, Any, "it chooses between Java implementations").with(&[PerBroker]),
+    no_effect("ssl.trustmanager.algorithm", Text, Some("PKIX"), Any, "it chooses between Java implementations").with(&[PerBroker]),
     implemented("ssl.truststore.certificates", Password, None, Any).with(&[PerBroker, Renewed]),
     implemented("ssl.truststore.location", Text, None, Any).with(&[PerBroker, Renewed]),
     implemented("ssl.truststore.password", Password, None, Any).with(&[PerBroker, Renewed]),

@@ -11,7 +11,7 @@ items! {
     PARTITIONS = gauge("kafka_controller_KafkaController_GlobalPartitionCount", &[], Count, "partitions of the cluster");
     OFFLINE_PARTITIONS = gauge("kafka_controller_KafkaController_OfflinePartitionsCount", &[], Count, "partitions without a leader: nobody can read or write them");
     IMBALANCED = gauge("kafka_controller_KafkaController_PreferredReplicaImbalanceCount", &[], Count, "partitions that are not led by their first replica");
-    UNCLEAN_ELECTIONS = rate("kafka_controller_ControllerStats_UncleanLeaderElections_total", &[], Count, "elections of a leader that may lack records: acknowledged records may be lost");
+    UNCLEAN_ELECTIONS = rate("kafka_controller_ControllerStats_UncleanLeaderElections_total", &[], Count, "elections of a leader that may be missing records: acknowledged records may be lost");
     LAST_APPLIED = gauge("kafka_controller_KafkaController_LastAppliedRecordOffset", &[], Offset, "offset of the last metadata record that this node has applied");
     RAFT_LEADER = gauge("kafka_server_RaftMetrics_current_leader", &[], Information, "id of the active controller; -1 if none is known");
     RAFT_EPOCH = gauge("kafka_server_RaftMetrics_current_epoch", &[], Count, "epoch of the metadata quorum; it increases with each election");

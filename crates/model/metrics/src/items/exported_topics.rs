@@ -20,7 +20,7 @@ items! {
     UNDER_REPLICATED = gauge("kafka_topic_partition_under_replicated_partition", PARTITION, Flag, "replicas are missing or not in sync");
     LEADER_IS_PREFERRED = gauge("kafka_topic_partition_leader_is_preferred", PARTITION, Flag, "the first replica leads");
     GROUP_MEMBERS = gauge("kafka_ConsumerGroup_members", GROUP, Count, "members of a group");
-    GROUP_OFFSET = gauge("kafka_ConsumerGroup_current_offset", GROUP_PARTITION, Offset, "offset that a group has committed; of a share group, that of its first open record");
+    GROUP_OFFSET = gauge("kafka_ConsumerGroup_current_offset", GROUP_PARTITION, Offset, "offset that a group has committed; of a share group, the offset of its first open record");
     GROUP_LAG = gauge("kafka_ConsumerGroup_lag", GROUP_PARTITION, Count, "records that a group has not processed yet, according to its committed offset; of a share group, its open records");
     GROUP_LAG_SECONDS = gauge("kafka_ConsumerGroup_lag_seconds", GROUP_PARTITION, Seconds, "age of the first record that a group has not processed yet; 0 if there is none");
 }

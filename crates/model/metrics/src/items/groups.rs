@@ -21,6 +21,6 @@ items! {
     OFFSET_COMMIT_RATE = gauge("kafka_server_group_coordinator_metrics_offset_commit_rate", &[], PerSecond, "the same, for each second");
     OFFSET_EXPIRATIONS = counter("kafka_server_group_coordinator_metrics_offset_expiration_count", &[], Count, "offsets that were deleted because they had not been used for offsets.retention.minutes");
     OFFSET_EXPIRATION_RATE = gauge("kafka_server_group_coordinator_metrics_offset_expiration_rate", &[], PerSecond, "the same, for each second");
-    OFFSET_DELETIONS = counter("kafka_server_group_coordinator_metrics_offset_deletion_count", &[], Count, "offsets that clients have deleted, without those of deleted groups");
+    OFFSET_DELETIONS = counter("kafka_server_group_coordinator_metrics_offset_deletion_count", &[], Count, "offsets that clients have deleted, excluding deleted groups");
     OFFSET_DELETION_RATE = gauge("kafka_server_group_coordinator_metrics_offset_deletion_rate", &[], PerSecond, "the same, for each second");
 }

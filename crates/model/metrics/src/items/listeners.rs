@@ -8,7 +8,7 @@ items! {
     CONNECTIONS = gauge("kafka_server_socket_server_metrics_connection_count", LISTENER, Count, "open connections");
     CONNECTIONS_OPENED = counter("kafka_server_socket_server_metrics_connection_creation_total", LISTENER, Count, "connections accepted");
     CONNECTIONS_CLOSED = counter("kafka_server_socket_server_metrics_connection_close_total", LISTENER, Count, "connections closed");
-    CONNECTIONS_REJECTED = counter("milena_listener_connections_rejected_total", LISTENER, Count, "connections closed at once because their address has too many");
+    CONNECTIONS_REJECTED = counter("milena_listener_connections_rejected_total", LISTENER, Count, "connections closed immediately because their address has too many");
     REQUESTS = counter("kafka_server_socket_server_metrics_request_total", LISTENER, Count, "requests received");
     REQUEST_BYTES = counter("kafka_server_socket_server_metrics_incoming_byte_total", LISTENER, Bytes, "bytes received");
     RESPONSES = counter("kafka_server_socket_server_metrics_response_total", LISTENER, Count, "responses sent");

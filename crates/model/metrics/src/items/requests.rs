@@ -6,11 +6,11 @@ const REQUEST: &[&str] = &["request"];
 const QUANTILE: &[&str] = &["request", "quantile"];
 
 items! {
-    REQUESTS = rate("kafka_network_RequestMetrics_requests_total", &["request", "version"], Count, "requests answered, by API and version");
+    REQUESTS = rate("kafka_network_RequestMetrics_requests_total", &["request", "version"], Count, "requests completed, by API and version");
     ERRORS = rate("kafka_network_RequestMetrics_errors_total", &["request", "error"], Count, "error codes in responses; NONE is success. A response can contain several");
     TOTAL_TIME = gauge("kafka_network_RequestMetrics_TotalTimeMs", QUANTILE, Milliseconds, "time from a request's arrival until its response is ready");
     TOTAL_TIME_COUNT = counter("kafka_network_RequestMetrics_TotalTimeMs_count", REQUEST, Count, "requests in totaltimems");
-    QUEUE_TIME = gauge("kafka_network_RequestMetrics_RequestQueueTimeMs", QUANTILE, Milliseconds, "part of it: until the handler begins");
+    QUEUE_TIME = gauge("kafka_network_RequestMetrics_RequestQueueTimeMs", QUANTILE, Milliseconds, "part of it: until the handler starts");
     QUEUE_TIME_COUNT = counter("kafka_network_RequestMetrics_RequestQueueTimeMs_count", REQUEST, Count, "requests in requestqueuetimems");
     LOCAL_TIME = gauge("kafka_network_RequestMetrics_LocalTimeMs", QUANTILE, Milliseconds, "part of it: in the handler");
     LOCAL_TIME_COUNT = counter("kafka_network_RequestMetrics_LocalTimeMs_count", REQUEST, Count, "requests in localtimems");

@@ -58,7 +58,7 @@ impl Backups {
             if batches.offsets.end > damaged.start
                 && (may_have_gaps || batches.offsets.start <= damaged.start)
             {
-                tracing::warn!(code = "disk-error", partition = %partition.name(), offset, replica = node.0, "a batch is damaged on this broker's disk; the backup takes it from another replica");
+                tracing::warn!(code = "disk-error", partition = %partition.name(), offset, replica = node.0, "a batch is corrupt on this broker's disk; the backup takes it from another replica");
                 return Ok(Replacement { batches, is_loss: false });
             }
             damaged.end = damaged.end.min(later.unwrap_or(damaged.end));
@@ -67,9 +67,9 @@ impl Backups {
         let replacement = self.tier.ports.blocking.run(move || stand_in(&log, damaged)).await?;
         if replacement.is_loss {
             let last_offset = replacement.batches.offsets.end.0 - 1;
-            tracing::error!(code = "disk-error", partition = %partition.name(), first_offset = offset, last_offset, "batches are damaged on all in-sync replicas; the backup goes on without their records");
+            tracing::error!(code = "disk-error", partition = %partition.name(), first_offset = offset, last_offset, "batches are corrupt on all in-sync replicas; the backup continues without their records");
         } else {
-            tracing::warn!(code = "disk-error", partition = %partition.name(), offset, "the marker of an aborted transaction is damaged; the backup gets a new one");
+            tracing::warn!(code = "disk-error", partition = %partition.name(), offset, "the marker of an aborted transaction is corrupt; the backup gets a new one");
         }
         Ok(replacement)
     }

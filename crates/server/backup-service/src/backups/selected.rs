@@ -121,7 +121,7 @@ impl Backups {
         self.tier.problems.note("a compacted topic cannot be read", outcome);
         self.tier
             .problems
-            .note("records are damaged on all replicas, and the backup goes on without them", intact);
+            .note("records are corrupt on all replicas, and the backup continues without them", intact);
         archived
     }
 
@@ -157,7 +157,7 @@ impl Backups {
             };
             let previous = current.as_ref().map(|it| &it.current);
             if let Some(lost) = previous.filter(|it| !log.continues(it)) {
-                tracing::warn!(code = "remote-storage", partition = %partition.name(), saved_end = lost.end_offset, "the log lacks records that the backup has; `milena restore --until` brings them back");
+                tracing::warn!(code = "remote-storage", partition = %partition.name(), saved_end = lost.end_offset, "the log is missing records that the backup has; `milena restore --until` brings them back");
             }
             let now_ms = self.tier.ports.clock.now_ms();
             self.with_selected(partition, epoch, &mut |it| {

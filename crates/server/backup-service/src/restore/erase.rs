@@ -36,7 +36,7 @@ impl Restore<'_> {
         }
         foreign.dedup();
         for source in foreign {
-            self.note(format!("the store keeps a topic of this name for a cluster that this one has not adopted; erase it there, or if that cluster is gone, add --source={source}"));
+            self.note(format!("object storage keeps a topic of this name for a cluster that this one has not adopted; erase it there, or if that cluster is gone, add --source={source}"));
         }
         // A deleted topic whose packs are lost is erased, so that nobody misses them.
         let deleted = self.restores.catalogs.newest_catalog(own).await?.deleted.into_iter();
@@ -61,7 +61,7 @@ impl Restore<'_> {
                 return Err(reasons.join("; ").into());
             }
             (Some((_, name)), true) => {
-                return Err(format!("{name} would be saved again at once; delete the topic, or add !{name} to milena.backup.topics").into());
+                return Err(format!("{name} would be saved again immediately; delete the topic, or add !{name} to milena.backup.topics").into());
             }
             (Some((_, name)), false) => self.note(format!(
                 "only the deleted topics named {name} are erased; the present one stays in the backup"
@@ -70,7 +70,7 @@ impl Restore<'_> {
         }
         for (id, name) in topics {
             if image.topics.by_id(id).is_some() && mode(&name) != StorageMode::Local {
-                self.note(format!("{name} keeps its segments in the store until the topic is deleted"));
+                self.note(format!("{name} keeps its segments in object storage until the topic is deleted"));
             }
             self.erase_topic(creation, &sources, &name, id).await?;
         }

@@ -133,7 +133,7 @@ impl Restore<'_> {
         let end_offset = end.0.max(start_offset);
         if end_offset < *stored_end {
             self.note_loss(format!(
-                "{0} is from an earlier restore, and the store has newer records; a restore changes no open topic, so restore under another name or into an empty cluster",
+                "{0} is from an earlier restore, and object storage has newer records; a restore changes no open topic, so restore under another name or into an empty cluster",
                 empty.topic
             ));
         }

@@ -147,14 +147,14 @@ impl Restore<'_> {
     fn note_damage(&self, name: &str, Range { start, end }: Range<i64>) {
         let last = end - 1;
         self.note_loss(format!(
-            "the offsets {start} to {last} of {name} were damaged before they were saved"
+            "the offsets {start} to {last} of {name} were corrupted before they were saved"
         ));
     }
 
     /// Goes on without some records if the operator has agreed to that, or if this is a dry run.
     fn accept_loss(&self, loss: String) -> Result<(), Failed> {
         let advice =
-            "put the objects back, or give up records with --at-gap keep-older or --at-gap keep-newer";
+            "put the objects back, or discard records with --at-gap keep-older or --at-gap keep-newer";
         match (self.action, self.request.at_gap) {
             (Action::Restore, 0) if self.request.is_dry_run => self.note_loss(format!("{loss}; {advice}")),
             (Action::Restore, 0) => return Err(format!("{loss}; {advice}").into()),
@@ -172,7 +172,7 @@ fn omit(report: &mut RestoreResponse, omission: String) {
 
 /// The sentence for a gap in the partition `name`.
 fn lack(name: &str, gap: Range<i64>) -> String {
-    format!("{name}: the store lacks the offsets {} to {}", gap.start, gap.end - 1)
+    format!("{name}: object storage is missing the offsets {} to {}", gap.start, gap.end - 1)
 }
 
 /// Repeats a step in the cluster for [`PATIENCE`].

@@ -38,7 +38,7 @@ impl Restore<'_> {
             self.note("the time of --until is in the future, so the newest records are restored");
         }
         if let Some(id) = named.filter(|_| sources.is_empty()) {
-            return Err(format!("the store has no catalog of the source {id}").into());
+            return Err(format!("object storage has no catalog of the source {id}").into());
         }
         choose_source(sources, self.tier.source_id(), self.request.topic.as_deref()).map_err(|sources| {
             let choices = sources.iter().map(|Source { id, catalog, .. }| {
@@ -50,7 +50,7 @@ impl Restore<'_> {
                 )
             });
             format!(
-                "the store has the catalogs of several clusters; choose {}",
+                "object storage has the catalogs of several clusters; choose {}",
                 choices.take(20).collect::<Vec<_>>().join(" or ")
             )
             .into()
@@ -98,7 +98,7 @@ impl Restore<'_> {
         }
         let Some(any) = catalogs.first() else { return Ok(None) };
         Err(format!(
-            "all catalogs in {}{}/ are damaged; move them away to restore the records alone",
+            "all catalogs in {}{}/ are corrupt; move them away to restore the records alone",
             ParcelKind::Catalog,
             any.id.source
         )

@@ -103,7 +103,7 @@ impl Restore<'_> {
             self.mark(&owners, Marker { id: own, is_complete: true, ..Default::default() }).await
         };
         rest.await.map_err(|Failed(reason)| {
-            format!("{reason}; the restore is not complete, and goes on when you run it again").into()
+            format!("{reason}; the restore is not complete, and resumes when you run it again").into()
         })
     }
 

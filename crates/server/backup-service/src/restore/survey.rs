@@ -40,7 +40,7 @@ impl Restore<'_> {
         }
         let goal = self.goal(Some(known));
         segments.retain(|it: &Arc<RemoteSegment>| goal.admits(it, known));
-        let damaged = || format!("{name}: an index of its newest segment is damaged");
+        let damaged = || format!("{name}: an index of its newest segment is corrupt");
         let epochs = match newest_segment(&segments) {
             Some(newest) => {
                 copied::leader_epochs(&self.needed_index(newest, Index::Epochs).await?).ok_or_else(damaged)?
@@ -54,7 +54,7 @@ impl Restore<'_> {
         }
         if !log.archived_before.is_empty() {
             let first = log.history.offsets.start;
-            self.note(format!("{name} is restored from the tier, which begins at offset {first}; --until TIME gives the earlier records from the archive"));
+            self.note(format!("{name} is restored from the tier, which starts at offset {first}; --until TIME gives the earlier records from the archive"));
         }
         let producers = match log.history.segments.last() {
             Some(last) => decode_producer_snapshot(&self.needed_index(last, Index::Producers).await?)

@@ -25,10 +25,9 @@ const EPOCH_MARGIN: i32 = 20;
 impl Restore<'_> {
     #[io::boxed]
     pub(super) async fn take_over(&self) -> Result<(), Failed> {
-        let own = self
-            .tier
-            .source_id()
-            .ok_or("this cluster has no objects in the store; milena restore takes over those of another")?;
+        let own = self.tier.source_id().ok_or(
+            "this cluster has no objects in object storage; milena restore takes over those of another",
+        )?;
         let is_forgetful =
             match (self.restores.ownership.check_owner().await, self.restores.ownership.replacement()) {
                 (Ok(Standing::Owner), _) => {
@@ -94,7 +93,7 @@ impl Restore<'_> {
                     "{name} with the id {id} is not in this cluster, and its objects may now be deleted"
                 ));
             } else if catalog.deleted.iter().all(|it| it.topic_id != *id) {
-                notes.push(format!("{name} is in the store, but not in this cluster; afterwards, milena restore --from URL --topic={id} brings it back"));
+                notes.push(format!("{name} is in object storage, but not in this cluster; afterwards, milena restore --from URL --topic={id} brings it back"));
             }
         }
         for topic in
@@ -105,7 +104,7 @@ impl Restore<'_> {
                 .is_some_and(|it| it.partitions.values().any(|it| !it.segments.is_empty()))
             {
                 let danger = format!(
-                    "{0} is local here, so its segments in the store would be deleted; run milena topic alter {0} -c remote.storage.enable=true, or delete the topic",
+                    "{0} is local here, so its segments in object storage would be deleted; run milena topic alter {0} -c remote.storage.enable=true, or delete the topic",
                     topic.name
                 );
                 if is_final {
@@ -127,7 +126,7 @@ impl Restore<'_> {
         }
         let differs = !notes.is_empty();
         notes.extend((differs && !is_final).then(|| {
-            "nothing is deleted from the store until you run this command a second time".to_owned()
+            "nothing is deleted from object storage until you run this command a second time".to_owned()
         }));
         self.report.lock().notes.extend(notes);
         Ok(differs)

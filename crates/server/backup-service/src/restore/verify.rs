@@ -27,7 +27,8 @@ impl Restore<'_> {
         }
         self.tell("listing the store");
         let source = if self.named_source().is_some() { self.find_source().await? } else { None };
-        let source = source.ok_or("the store has no catalog of this cluster; milena backup writes one")?;
+        let source =
+            source.ok_or("object storage has no catalog of this cluster; milena backup writes one")?;
         self.describe_source(Some(&source))?;
         let copied = self.segments_in_ledger(&source.catalog).await;
         let (mut found, empty) = (self.find_objects(Some(&source)).await?, MetadataImage::default());

@@ -101,7 +101,7 @@ where
             }
             Err(LoadError::Unwanted) => {}
             Err(error) => {
-                tracing::error!(code = "coordinator-not-loaded", partition = %partition.name(), %error, "coordinator not loaded, its clients are refused until it is");
+                tracing::error!(code = "coordinator-not-loaded", partition = %partition.name(), %error, "coordinator not loaded, its clients are rejected until it is");
                 state.runtime.load_failed(number, error.to_string(), self.now());
             }
         }

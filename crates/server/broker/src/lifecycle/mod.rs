@@ -35,7 +35,7 @@ const CONTROLLER_SEARCH_AT_STOP: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LifecycleError {
     /// The controller refuses.
-    #[error("the controller refuses with {error}{}", explained(*error))]
+    #[error("the controller rejects the request with {error}{}", explained(*error))]
     Refused {
         /// With this.
         error: ErrorCode,

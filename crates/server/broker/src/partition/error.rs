@@ -81,7 +81,7 @@ pub enum PartitionAppendError {
 #[derive(Debug, thiserror::Error)]
 pub enum SchemaError {
     /// The records with these indexes in the batch have no valid id. The list is not empty.
-    #[error("schema validation refuses the batch because of its record {index}: {first}", index = .0[0].0, first = .0[0].1)]
+    #[error("schema validation rejects the batch because of its record {index}: {first}", index = .0[0].0, first = .0[0].1)]
     Refused(Vec<(i32, Violation)>),
     /// The broker cannot tell now, and the producer should send the batch again.
     #[error("schema ids cannot be looked up in the topic {topic}: {reason}")]
@@ -126,7 +126,7 @@ pub enum TierError {
     #[error("no segment in remote storage has offset {0}")]
     NoSegment(Offset),
     /// The request has had its time.
-    #[error("remote storage has not answered in time")]
+    #[error("remote storage has not responded in time")]
     TimedOut,
 }
 

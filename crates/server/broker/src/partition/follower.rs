@@ -175,7 +175,7 @@ impl Partition {
     ) -> Result<(), FollowError> {
         let _writing = self.following(leader_epoch)?;
         self.truncate(|dirs| dirs.start_after_tier(&self.name, start, now_ms))?;
-        tracing::info!(partition = %self.name, offset = %start.local_start, "the log goes on after the records in remote storage");
+        tracing::info!(partition = %self.name, offset = %start.local_start, "the log continues after the records in remote storage");
         Ok(())
     }
 

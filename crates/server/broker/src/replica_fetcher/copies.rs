@@ -366,7 +366,7 @@ impl Copies {
                 self.waits.insert(id, wait);
                 self.leave_alone(id, wait);
             }
-            error => self.delay(id, format!("the leader answers {error}")),
+            error => self.delay(id, format!("the leader responds with {error}")),
         }
     }
 
@@ -374,7 +374,7 @@ impl Copies {
     fn delay(&mut self, id: TopicIdPartition, reason: String) {
         if self.troubles.get(&id) != Some(&reason) {
             let partition = self.name(&id);
-            tracing::error!(code = "not-following", %partition, reason, "the partition does not follow its leader, and is tried again");
+            tracing::error!(code = "not-following", %partition, reason, "the partition does not follow its leader, and is retried");
             self.troubles.insert(id, reason);
         }
         self.leave_alone(id, self.backoff);

@@ -97,7 +97,7 @@ impl Leader {
     fn note_answer(&mut self) {
         if std::mem::take(&mut self.is_lost) {
             self.manager.lost_leaders.note_answer(self.id);
-            tracing::info!(leader = %self.id, "the leader answers again");
+            tracing::info!(leader = %self.id, "the leader responds again");
         }
     }
 
@@ -106,7 +106,7 @@ impl Leader {
         self.connection = None;
         if !std::mem::replace(&mut self.is_lost, true) {
             self.manager.lost_leaders.note_loss(self.id);
-            tracing::warn!(leader = %self.id, %reason, "partitions do not follow their leader until it answers");
+            tracing::warn!(leader = %self.id, %reason, "partitions do not follow their leader until it responds");
         }
     }
 

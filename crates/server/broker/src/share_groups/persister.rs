@@ -168,7 +168,7 @@ impl ShareGroups {
             };
         }
         let response = leaders.call(node, 0, &request.message(key)).await.map_err(|error| {
-            tracing::debug!(share_partition = %key, %node, error, "the share coordinator does not answer");
+            tracing::debug!(share_partition = %key, %node, error, "the share coordinator does not respond");
             ErrorCode::CoordinatorNotAvailable
         })?;
         match R::answer(response) {

@@ -122,7 +122,7 @@ impl TierContext {
             .catch_up(&self.controller)
             .await
             .then(|| metadata.image())
-            .ok_or_else(|| "no controller answers".into())
+            .ok_or_else(|| "no controller responds".into())
     }
 
     /// Asks a broker, which may be this one.

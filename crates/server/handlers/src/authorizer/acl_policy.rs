@@ -85,7 +85,7 @@ impl AclPolicy {
                 tracing::warn!(
                     nodes,
                     setting,
-                    "nodes lack this setting: logins that need it get no group's rights there, and every group's denials"
+                    "nodes lack this setting: users that need it get no group's permissions there, and every group's denials"
                 );
             }
             known.1[source as usize] = lacking;

@@ -143,7 +143,7 @@ impl Handlers {
                         .map_err(|it| refused(it.error, it.message)),
                     None => Err(refused(
                         ErrorCode::NotEnoughReplicas,
-                        Some("the coordinator of the transaction does not answer".to_owned()),
+                        Some("the coordinator of the transaction does not respond".to_owned()),
                     )),
                 };
             }

@@ -95,11 +95,11 @@ impl Fetcher {
             match (outcome, std::mem::take(&mut is_lost)) {
                 (Ok(()), false) => {}
                 (Ok(()), true) => {
-                    tracing::info!(link = self.link.name, broker = %self.leader, "the source answers again")
+                    tracing::info!(link = self.link.name, broker = %self.leader, "the source responds again")
                 }
                 (Err(reason), was_lost) => {
                     if !was_lost {
-                        tracing::warn!(link = self.link.name, broker = %self.leader, %reason, "mirrors are not copied until the source answers");
+                        tracing::warn!(link = self.link.name, broker = %self.leader, %reason, "mirrors are not copied until the source responds");
                     }
                     (connection, is_lost) = (None, true);
                     self.entries

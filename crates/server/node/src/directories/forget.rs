@@ -55,7 +55,7 @@ pub enum ForgetError {
     Refused(LifecycleError),
     /// The controllers are on other nodes, and none answers.
     #[error(
-        "a controller of the cluster has to record that the logs are abandoned, and none of {0} answers: try again \
+        "a controller of the cluster has to record that the logs are abandoned, and none of {0} responds: retry \
          while they run"
     )]
     NoController(String),

@@ -130,7 +130,7 @@ impl SurveyError {
                 )
             }
             Self::NoMetaProperties { path, other: Some(other) } => format!(
-                "take that of the other directory, without its id: grep -v directory.id {} > {}",
+                "take the file of the other directory, without its id: grep -v directory.id {} > {}",
                 other.join("meta.properties").display(),
                 path.join("meta.properties").display()
             ),

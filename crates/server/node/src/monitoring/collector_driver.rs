@@ -65,9 +65,9 @@ impl CollectorDriver {
             let endpoint = &self.endpoint;
             let found = match timeout(COLLECTOR_TIMEOUT, self.send()).await {
                 Ok(Ok(refused)) => refused,
-                Ok(Err(reason)) => Some(format!("{reason}; the node tries again")),
+                Ok(Err(reason)) => Some(format!("{reason}; the node retries")),
                 Err(_) => {
-                    Some(format!("no answer within {} s; the node tries again", COLLECTOR_TIMEOUT.as_secs()))
+                    Some(format!("no response within {} s; the node retries", COLLECTOR_TIMEOUT.as_secs()))
                 }
             };
             match (&found, &problem) {
@@ -110,7 +110,7 @@ impl CollectorDriver {
             return Ok(partial_refusal(answer.body()));
         }
         let reason = refusal(answer.body()).map(|reason| format!(": {reason}")).unwrap_or_default();
-        Err(format!("it answers with status {}{reason}", answer.status()))
+        Err(format!("it responds with status {}{reason}", answer.status()))
     }
 }
 

@@ -44,7 +44,7 @@ impl StartingTrail {
         let link =
             (topic.is_some() && !config.roles.broker).then(|| security.link_to_brokers(config, environment));
         let link = link.transpose().map_err(|error| {
-            let advice = "give it the brokers' inter.broker.listener.name and login, or set milena.audit.topic= and milena.audit.file";
+            let advice = "give it the brokers' inter.broker.listener.name and credentials, or set milena.audit.topic= and milena.audit.file";
             wrong_topic(format!("this controller cannot reach brokers ({error}); {advice}"))
         })?;
         let mut directories = config.log_dirs.clone();
@@ -106,7 +106,7 @@ pub(super) fn tell_unaudited(trail: &Trail, image: &MetadataImage, told: &mut Op
     if nodes != *told
         && let Some(nodes) = &nodes
     {
-        tracing::warn!(%nodes, "the audit trail lacks what clients ask of these nodes");
+        tracing::warn!(%nodes, "the audit trail omits client requests to these nodes");
         trail.record(Event {
             request: "unaudited".to_owned(),
             detail: nodes.clone(),

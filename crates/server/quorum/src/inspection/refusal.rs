@@ -16,7 +16,7 @@ use crate::snapshot_file::SnapshotError;
 pub enum MetadataRefusal {
     /// A damaged write that is not the last one, so that a crash is not the cause.
     #[error(
-        "the metadata log is damaged: {} holds no batch at byte {}, where offset {} should be, and intact ones follow",
+        "the metadata log is corrupt: {} holds no batch at byte {}, where offset {} should be, and intact ones follow",
         .0.path.display(), .0.position, .0.offset
     )]
     Damaged(Damage),

@@ -46,7 +46,7 @@ impl Repairs {
             renamed
                 .and_then(|()| disk.sync_directory(path.parent().unwrap_or(Path::new("."))))
                 .map_err(|error| (path.clone(), error))?;
-            tracing::warn!(reason, kept_as = %aside.display(), "a damaged file is rebuilt from the metadata log");
+            tracing::warn!(reason, kept_as = %aside.display(), "a corrupt file is rebuilt from the metadata log");
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ pub(super) fn open(options: &QuorumOptions, data_directory: &Path) -> Result<Raf
             set_aside(options, &directory)
                 .map_err(|source| MetadataLogError::Io { path: directory.clone(), source })?;
             tracing::warn!(%damage, directory = %directory.display(),
-                "the copy of the metadata log is damaged; it is fetched again from the controllers");
+                "the copy of the metadata log is corrupt; it is fetched again from the controllers");
             RaftDriver::open(options, data_directory, &mut |_| Ok(()))
         }
         opened => opened,

@@ -18,7 +18,7 @@ impl LoggedProblems {
     /// Another controller did not answer.
     pub(crate) fn no_response(&mut self, error: &impl Display) {
         if !std::mem::replace(&mut self.is_cut_off, true) {
-            tracing::warn!(%error, "another controller did not answer");
+            tracing::warn!(%error, "another controller did not respond");
         }
     }
 

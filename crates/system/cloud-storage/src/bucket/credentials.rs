@@ -127,7 +127,7 @@ impl<T: Credential> State<T> {
             Err(error) if has_earlier => {
                 tracing::warn!(
                     error = error.detail,
-                    "the credentials of the store were not renewed: the earlier ones stay in use"
+                    "the object storage credentials were not renewed: the earlier ones stay in use"
                 );
             }
             outcome => self.latest = Some(outcome),

@@ -20,7 +20,7 @@ pub enum ConnectionError {
         error: Arc<io::Error>,
     },
     /// The connection was not established in time.
-    #[error("cannot connect to {address}: no answer within {} ms", after.as_millis())]
+    #[error("cannot connect to {address}: no response within {} ms", after.as_millis())]
     ConnectTimedOut {
         /// `host:port` as given.
         address: String,

@@ -174,7 +174,7 @@ impl BegunLogin {
             Some(ErrorCode::IllegalSaslState) => {
                 return Err(refused("its listener has no SASL".to_owned()));
             }
-            _ => return Err(refused(format!("it answers with error {}", answer.error_code))),
+            _ => return Err(refused(format!("it responds with error {}", answer.error_code))),
         }
         loop {
             let request = SaslAuthenticateRequest { auth_bytes: message.into(), ..Default::default() };
@@ -185,7 +185,7 @@ impl BegunLogin {
                 }
                 let reason = answer.error_message.filter(|reason| !reason.is_empty());
                 return Err(refused(
-                    reason.unwrap_or_else(|| format!("it answers with error {}", answer.error_code)),
+                    reason.unwrap_or_else(|| format!("it responds with error {}", answer.error_code)),
                 ));
             }
             match exchange.step(&answer.auth_bytes).map_err(refused)? {

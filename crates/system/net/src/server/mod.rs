@@ -126,7 +126,7 @@ impl Server {
                 configured,
                 bytes_max,
                 memory_bytes,
-                "larger requests are refused: there is no memory for them"
+                "larger requests are rejected: there is no memory for them"
             );
             settings.request_bytes_max = bytes_max;
         }

@@ -46,7 +46,7 @@ pub enum TlsHandshakeError {
         issuer: String,
     },
     /// The certificate has another fault.
-    #[error("the certificate of {subject} is refused: {detail}")]
+    #[error("the certificate of {subject} is rejected: {detail}")]
     CertificateRefused {
         /// Its common name.
         subject: String,

@@ -219,7 +219,7 @@ fn refuse_java(get: &dyn Fn(&str) -> Option<String>) -> Result<(), TlsError> {
     ];
     for (key, known) in KNOWN {
         if let Some(value) = get(key).filter(|value| !value.is_empty() && !known.contains(&value.as_str())) {
-            return Err(TlsError::new(key, value, "classes of Java are not loaded", "remove the key"));
+            return Err(TlsError::new(key, value, "Java classes are not loaded", "remove the key"));
         }
     }
     Ok(())

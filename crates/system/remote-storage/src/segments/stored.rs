@@ -55,7 +55,7 @@ impl RemoteSegments {
     /// The store with this URL; this one for an empty URL. The error is a sentence for the operator.
     pub fn source(&self, url: &str) -> Result<&Self, String> {
         if matches!(self.settings.format, Format::Files) {
-            return Err("LocalTieredStorage writes no manifests, so nothing can be restored; use the settings of Aiven's plug-in, which also has a directory back end".to_owned());
+            return Err("LocalTieredStorage writes no manifests, so nothing can be restored; use the settings of Aiven's plugin, which also has a directory back end".to_owned());
         }
         let stores = || std::iter::once(self).chain(&self.sources);
         let found = stores().find(|it| url.is_empty() || it.settings.has_url(url));

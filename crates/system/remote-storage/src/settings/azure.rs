@@ -82,7 +82,7 @@ impl AzureSettings {
                 {
                     return Err(SettingError::new(
                         CERTIFICATE,
-                        "logins with a certificate are not supported",
+                        "certificate authentication is not supported",
                     ));
                 }
                 let set =

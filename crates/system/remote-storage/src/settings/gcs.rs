@@ -97,7 +97,7 @@ impl fmt::Display for GcsCredentials {
             Self::Json(_) => f.write_str("a key in the settings"),
             Self::Token(_) => f.write_str("a token in the settings"),
             Self::File(path) | Self::TokenFile(path) => write!(f, "the file {path}"),
-            Self::Default => f.write_str("the login of gcloud, or the service account of this machine"),
+            Self::Default => f.write_str("the gcloud credentials, or the service account of this machine"),
         }
     }
 }

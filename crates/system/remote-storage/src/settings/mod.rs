@@ -154,7 +154,7 @@ impl StoreSettings {
         };
         let prefix = plug_in.get(PREFIX).unwrap_or_default()[place.root().len()..].to_owned();
         if prefix.starts_with('/') && place.root().is_empty() {
-            let advice = "it may begin with a slash only in S3 and GCS; remove the slash, and move existing objects to the new prefix";
+            let advice = "it may start with a slash only in S3 and GCS; remove the slash, and move existing objects to the new prefix";
             return Err(plug_in.wrong(PREFIX, advice));
         }
         if prefix.len() > PREFIX_BYTES_MAX || Key::new(format!("{prefix}topic")).is_none() {

@@ -60,7 +60,7 @@ impl S3Settings {
         if plug_in.flag(CERTIFICATE_CHECK)? == Some(false) {
             return Err(plug_in.wrong(
                 CERTIFICATE_CHECK,
-                "certificates are always checked: name the authority of the store in SSL_CERT_FILE",
+                "certificates are always checked: name the CA of the object storage in SSL_CERT_FILE",
             ));
         }
         let milliseconds = |key| plug_in.number(key, 1..=i64::MAX.cast_unsigned());

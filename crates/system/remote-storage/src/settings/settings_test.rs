@@ -131,7 +131,7 @@ fn both_plug_ins_can_use_a_directory() {
     assert_eq!(aiven("../").expect_err("it leads out").key, "rsm.config.key.prefix");
     assert!(aiven("/west").expect_err("it leads out").to_string().contains("remove the slash"));
     assert_eq!(aiven("/west").expect_err("it leads out").key, "rsm.config.key.prefix");
-    assert_eq!(read(String::new()).expect_err("no plug-in").key, MANAGER);
+    assert_eq!(read(String::new()).expect_err("no plugin").key, MANAGER);
 }
 
 #[test]

@@ -102,7 +102,7 @@ impl StoreSettings {
             "gs" => (GCS, "storage.gcs.bucket.name"),
             "azure" => (AZURE, "storage.azure.container.name"),
             "file" => (FILE_SYSTEM, "storage.root"),
-            _ => return Err("each URL has to begin with s3://, gs://, azure:// or file://".to_owned()),
+            _ => return Err("each URL has to start with s3://, gs://, azure:// or file://".to_owned()),
         };
         let (mut changed, region) = (properties.clone(), region.map(|region| (REGION, region)));
         for (key, value) in [(BACKEND, backend), (key, place), (PREFIX, &prefix)].into_iter().chain(region) {

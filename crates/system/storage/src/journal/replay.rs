@@ -175,14 +175,14 @@ fn read(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Result<Content,
         match lap.filter(|_| entries(&round).is_some()) {
             Some(lap) => drop(laps.insert(lap.number, (lap, file))),
             None => {
-                content.doubts.push(format!("{} is damaged, or belongs to another journal", path.display()))
+                content.doubts.push(format!("{} is corrupt, or belongs to another journal", path.display()))
             }
         }
     }
     for (lap, file) in laps.values() {
         let path = files::path(directory, lap.number);
         if let Some(position) = read_lap(file, *lap, &mut content).map_err(LogError::io(&path))? {
-            content.doubts.push(format!("{} is damaged or cut off at byte {position}", path.display()));
+            content.doubts.push(format!("{} is corrupt or truncated at byte {position}", path.display()));
         }
     }
     Ok(Content { last_lap: laps.values().last().map(|(lap, _)| *lap), ..content })
@@ -292,9 +292,9 @@ fn restore(
                 || has_other_batch(segment, path, position, batches)?;
             if is_foreign {
                 let path = path.display();
-                replayed
-                    .doubts
-                    .push(format!("{path} was changed or damaged at byte {position}, and is left as it is"));
+                replayed.doubts.push(format!(
+                    "{path} was changed or corrupted at byte {position}, and is left as it is"
+                ));
                 break;
             }
             replayed.restored_bytes += batches.len() as u64;

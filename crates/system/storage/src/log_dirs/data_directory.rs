@@ -43,7 +43,7 @@ pub enum DataDirectoryError {
     /// `meta.properties` was changed by hand, or old files were put back. Nothing is replayed or removed.
     #[error(
         "{path} has a journal with records, which its meta.properties does not name. If Apache Kafka or an older release has run on the \
-         directory since, remove the files milena-journal-*. Otherwise the logs may lack those records: replace version=1 by \
+         directory since, remove the files milena-journal-*. Otherwise the logs may be missing those records: replace version=1 by \
          version=journal {journal}"
     )]
     UnguardedJournal {

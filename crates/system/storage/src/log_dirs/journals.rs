@@ -49,7 +49,7 @@ pub(super) fn replay(
             "acknowledged records may be missing here: the controller will assume that this broker has lost records");
     }
     if let Some(error) = replayed.guard_error {
-        tracing::warn!(%path, %error, "Apache Kafka and older releases refuse the directory until milena storage replay has run");
+        tracing::warn!(%path, %error, "Apache Kafka and older releases reject the directory until milena storage replay has run");
     }
     Ok(if replayed.refused.is_empty() {
         Journaling::Off

@@ -15,7 +15,7 @@ use crate::{LogError, OpenOptions};
 
 const CHUNK_BYTES: usize = 1 << 20;
 const LOST_BATCHES: &str = "a failed sync has lost batches that were later checkpointed as durable; \
-    replace this replica. Without the marker *.unsynced, the log opens with the damage, or loses all records from there on";
+    replace this replica. Without the marker *.unsynced, the log opens with the corruption, or loses all records from there on";
 
 /// An entry of a log's directory that has the name of a marker.
 #[derive(Debug)]

@@ -126,7 +126,7 @@ pub(super) fn replay_segments(
             // Batches below the recovery point or the log's start are not checked; damage there does not prevent a
             // start.
             Err(LogError::Corrupt { path, position, reason }) => {
-                tracing::warn!(path = %path.display(), position, reason, "the state of producers is unknown after the damage");
+                tracing::warn!(path = %path.display(), position, reason, "the state of producers is unknown after the corruption");
             }
             other => other?,
         }

@@ -77,7 +77,7 @@ impl Walk<'_> {
                 let is_intact = self.scan.is_intact(&located)?;
                 placed.pointer = self.scan.bytes(&located)?.and_then(parse).filter(|_| is_intact);
                 let damaged =
-                    || LogError::corrupt(self.scan.scanned().path(), located.position, "a damaged pointer");
+                    || LogError::corrupt(self.scan.scanned().path(), located.position, "a corrupt pointer");
                 placed.header.size = placed.pointer.ok_or_else(damaged)?.0.bytes.into();
             }
             self.place = Place {

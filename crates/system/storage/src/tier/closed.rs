@@ -168,7 +168,7 @@ impl Log {
         };
         let aborted = TransactionIndex::decode_all(&segment.transaction_index.content()?.unwrap_or_default());
         indexer.aborted =
-            aborted.ok_or_else(|| LogError::corrupt(segment.path(), 0, "a damaged index of transactions"))?;
+            aborted.ok_or_else(|| LogError::corrupt(segment.path(), 0, "a corrupt transaction index"))?;
         indexer.aborted.retain(|it| it.last_offset >= part.start);
         // The next attempt fills the file anew.
         self.rewritten_copy(batches, indexer, part, producers)
@@ -259,7 +259,7 @@ fn verify(file: ScannedFile<'_>, range: Range<u64>) -> Result<bool, LogError> {
         end = located.position + located.header.size;
     }
     if end < range.end {
-        return Err(LogError::corrupt(file.path(), end, "a damaged batch"));
+        return Err(LogError::corrupt(file.path(), end, "a corrupt batch"));
     }
     Ok(first.is_some_and(|header| header.is_compressed()))
 }

@@ -128,7 +128,7 @@ fn copy_whole(
     };
     let batch = region.read().map_err(LogError::io(segment.path()))?;
     if AnyBatch::new(batch.clone()).and_then(|batch| batch.verify_crc()).is_err() {
-        return Err(LogError::corrupt(segment.path(), place.logged, "a damaged batch"));
+        return Err(LogError::corrupt(segment.path(), place.logged, "a corrupt batch"));
     }
     write(segment, pointers, place.data, batch.split_at(record::PREFIX_SIZE).into(), header.next_offset())
 }

@@ -92,7 +92,7 @@ impl WindowFile {
         let mut scan = self.scan(self.start..self.end, CHECK_BYTES);
         while let Some(located @ Located { header, position }) = scan.next()? {
             if !scan.is_intact(&located)? || position > self.start && header.base_offset < offsets.end {
-                return Err(LogError::corrupt(&self.path, position, "a damaged batch"));
+                return Err(LogError::corrupt(&self.path, position, "a corrupt batch"));
             }
             let is_next =
                 header.base_offset == offsets.end || position == self.start && header.last_offset == anchor;
@@ -213,7 +213,7 @@ impl Window {
                 }
             }
             if from <= before {
-                return Err(LogError::corrupt(path, region.position, "a damaged batch").into());
+                return Err(LogError::corrupt(path, region.position, "a corrupt batch").into());
             }
         }
         Ok(true)

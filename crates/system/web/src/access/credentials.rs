@@ -33,7 +33,7 @@ pub enum LoginError {
     #[error("too many users are logged in; try again later")]
     Full,
     /// The cluster does not answer. The reason is only in the log, because the client is still unknown.
-    #[error("the login cannot be verified, because the cluster does not answer")]
+    #[error("the credentials cannot be verified, because the cluster does not respond")]
     Unavailable,
 }
 

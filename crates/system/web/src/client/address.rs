@@ -24,7 +24,7 @@ pub enum AddressError {
     #[error("it is not a URL: {0}")]
     Malformed(String),
     /// The URL has no scheme, or another one.
-    #[error("it has to begin with https:// or http://")]
+    #[error("it has to start with https:// or http://")]
     Scheme,
     /// The URL names no host.
     #[error("it names no host")]

@@ -64,13 +64,13 @@ pub enum RequestError {
     #[error("it cannot be reached within {} ms", .0.as_millis())]
     ConnectTimedOut(Duration),
     /// The answer is not complete in time.
-    #[error("there is no complete answer within {} ms", .0.as_millis())]
+    #[error("there is no complete response within {} ms", .0.as_millis())]
     TimedOut(Duration),
     /// The body of the answer is too long.
-    #[error("its answer has more than {0} bytes")]
+    #[error("its response has more than {0} bytes")]
     TooLong(usize),
     /// The answer does not follow the rules of HTTP.
-    #[error("its answer is not HTTP: {0}")]
+    #[error("its response is not HTTP: {0}")]
     Malformed(String),
 }
 

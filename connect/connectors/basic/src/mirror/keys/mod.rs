@@ -22,7 +22,7 @@ macro_rules! with_flow_keys {
         &[
             Key::string("source.cluster.alias", "The name of the other cluster, in offsets and before the names of copies.").required(),
             Key::list("source.cluster.bootstrap.servers", "Brokers of the other cluster.").required(),
-            Key::string("source.cluster.", "Further settings of the clients for the other cluster, such as a login."),
+            Key::string("source.cluster.", "Additional settings of the clients for the other cluster, such as credentials."),
             Key::string("source.admin.", "Settings of the client that lists topics."),
             Key::string("target.cluster.alias", "The name of the worker's cluster. Topics that came from there are not copied back.").default("target"),
             Key::string("target.cluster.", "Settings of the client that creates the copies. Without any, it is the worker's. Another cluster also needs `producer.override.*`."),
@@ -58,7 +58,7 @@ pub(super) const OF_SOURCE: &[Key] = with_flow_keys![
     ),
     Key::boolean("sync.topic.acls.enabled", "Whether copies get [the ACLs of their topics](connect-mirror.md#settings-and-acls). A topic whose ACLs cannot be copied is then not copied either.").default("true"),
     seconds("sync.topic.acls.interval.seconds", "600"),
-    Key::boolean("emit.offset-syncs.enabled", "Whether the offsets of the copies are recorded, as checkpoints need. A fault there is only a warning.").default("true"),
+    Key::boolean("emit.offset-syncs.enabled", "Whether the offsets of the copies are recorded, as checkpoints need. A failure there is only a warning.").default("true"),
     Key::original(include_str!("checkpoints.keys")),
 ];
 

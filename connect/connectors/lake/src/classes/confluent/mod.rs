@@ -65,7 +65,7 @@ const fn proxy(keys: ProxyKeys) -> [Key; 3] {
             keys.address,
             "A proxy for the bucket, as `http://HOST:PORT`. Without a value, the worker's variable `https_proxy` counts.",
         ),
-        Key::string(keys.user, "The user for a Basic login at the proxy."),
+        Key::string(keys.user, "The user for Basic authentication at the proxy."),
         Key::password(keys.password, "The password of that user."),
     ]
 }

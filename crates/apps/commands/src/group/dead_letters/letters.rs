@@ -27,11 +27,11 @@ pub struct LetterArguments {
     #[arg(add = completion::groups())]
     pub group: String,
 
-    /// Only these letters, by their partition and offsets in the topic of dead letters: 0:17, 0:17-20, or 0:17- for all from there on.
+    /// Only these dead letters, by partition and offset in the dead-letter topic: 0:17, 0:17-20, or 0:17- for all from there on.
     #[arg(value_name = "LETTER")]
     pub letters: Vec<LetterRange>,
 
-    /// The topic of dead letters [default: the group's errors.deadletterqueue.topic.name, or dlq.share.GROUP].
+    /// The dead-letter topic [default: the group's errors.deadletterqueue.topic.name, or dlq.share.GROUP].
     #[arg(long, value_name = "TOPIC", add = completion::topics())]
     pub from: Option<String>,
 

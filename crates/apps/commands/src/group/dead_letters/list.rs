@@ -38,7 +38,7 @@ pub struct DeadLettersArguments {
     #[arg(long)]
     pub all: bool,
 
-    /// Stop after so many letters.
+    /// Stop after this many dead letters.
     #[arg(long, value_name = "NUMBER", default_value = "1000")]
     pub limit: NonZeroUsize,
 

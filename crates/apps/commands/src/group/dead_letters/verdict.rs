@@ -16,9 +16,9 @@ pub(super) enum Obstacle {
     Removed,
     #[error("the original is in or after an open transaction")]
     Undecided,
-    #[error("the log ends before the original: the topic was created again, or has lost records")]
+    #[error("the log ends before the original: the topic was recreated, or has lost records")]
     AfterEnd,
-    #[error("the partition has other records than when the letter was written: the topic was created again")]
+    #[error("the partition has other records than when the letter was written: the topic was recreated")]
     Replaced,
     #[error("the group has no offset in the partition")]
     NotRead,

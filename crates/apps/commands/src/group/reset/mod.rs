@@ -121,7 +121,7 @@ pub struct ResetArguments {
     #[arg(long, conflicts_with = "dry_run")]
     pub execute: bool,
 
-    /// Only show the plan, and fail if this user lacks a right to execute it.
+    /// Only show the plan, and fail if this user lacks a permission to execute it.
     #[arg(long)]
     pub dry_run: bool,
 

@@ -125,7 +125,7 @@ fn a_deleted_topic_comes_back_until_it_is_erased() {
     node.refused(&words("backup --erase t --yes"), 1, "error[backup]");
     all_done(&node, &["topic delete t", BACKUP]);
     let told = node.ask(&words("config set broker all milena.backup.retention.ms=7 --dry-run"));
-    assert!(told.err.contains("leave it for good"), "{told:?}");
+    assert!(told.err.contains("leave it permanently"), "{told:?}");
     node.refused(&words("backup --erase t"), 2, "add --yes to erase t");
     assert_eq!(node.answer(&words("backup --erase t --yes --dry-run"))["outcome"], "would be erased");
     node.done(&words(&site.restore("--topic t --as u")));

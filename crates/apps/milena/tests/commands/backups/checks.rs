@@ -26,10 +26,13 @@ fn a_backup_fails_if_the_store_has_lost_a_segment() {
     node.done(&words("topic alter t -c remote.log.copy.disable=true"));
     site.objects("t-").iter().for_each(|object| fs::remove_file(object).expect("removed"));
     let told = node.ask(&words("backup -o json"));
-    assert!(told.code == Some(1) && told.err.contains("records of t-0 are missing in the store"), "{told:?}");
+    assert!(
+        told.code == Some(1) && told.err.contains("records of t-0 are missing in object storage"),
+        "{told:?}"
+    );
     let report: Value = serde_json::from_str(&told.out).expect("JSON");
     assert!(report["complete"] == false && report["partitions"][0]["unsaved"] == 5, "{report}");
-    node.refused(&words("backup --verify"), 1, "the backup is damaged");
+    node.refused(&words("backup --verify"), 1, "the backup is corrupt");
 }
 
 #[test]
@@ -59,7 +62,7 @@ fn a_verification_finds_one_changed_bit_in_a_segment_or_a_pack() {
                 fs::write(object, bytes).expect("written");
             }
         }
-        node.refused(&words("backup --verify"), 1, "the backup is damaged");
+        node.refused(&words("backup --verify"), 1, "the backup is corrupt");
     }
 }
 

@@ -98,7 +98,9 @@ fn a_lost_log_waits_at_a_gap_until_the_records_are_given_up() {
 
     node.done(&words("config set topic t unclean.leader.election.enable=true"));
     put(&node, "t", 100..102);
-    wait_until("the fault is over", &|| !node.ask(&["doctor"]).out.contains("waits for those in the store"));
+    wait_until("the fault is over", &|| {
+        !node.ask(&["doctor"]).out.contains("waits for those in object storage")
+    });
     all_done(&node, &[BACKUP, &site.restore("--topic t --as u")]);
     for topic in ["t", "u"] {
         assert_eq!(read(&node, topic), lines(0..3) + &lines(100..102), "{topic}");

@@ -114,6 +114,6 @@ fn read(node: &Node, topic: &str) -> String {
 fn await_fault(node: &Node) {
     wait_until("doctor reports the fault", &|| {
         let told = node.ask(&["doctor"]);
-        told.code != Some(0) && told.out.contains("a fault stops the backup")
+        told.code != Some(0) && told.out.contains("a failure stops the backup")
     });
 }

@@ -15,7 +15,7 @@ fn assert_is_no_owner(node: &Node) {
     await_fault(node);
     assert!(metric(node, "milena_backup_faults") >= Some(1.0));
     node.refused(&["backup"], 1, "error[backup]");
-    assert!(node.ask(&words("why partition t-0")).out.contains("producers are refused"));
+    assert!(node.ask(&words("why partition t-0")).out.contains("producers are rejected"));
     let told = node.ask_with_input(&words("produce t --timeout 1s"), b"late\n");
     assert_ne!(told.code, Some(0), "{told:?}");
 }

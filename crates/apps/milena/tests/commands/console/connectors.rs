@@ -74,7 +74,7 @@ fn a_visitor_of_a_bus_reads_no_file_and_needs_the_right_to_read_its_topic() {
         let fields =
             [("bus", "shop"), ("connect", &worker.url), ("rule", "r"), ("destination", "t"), (field, &named)];
         let page = visitor.post(&format!("{}/change/create-rule", visitor.cluster), &fields);
-        assert!(page.status == 400 && page.body.contains("cannot begin with @"), "{}", page.body);
+        assert!(page.status == 400 && page.body.contains("cannot start with @"), "{}", page.body);
     }
     let status = || {
         worker.state.lock().script = vec![("GET /buses/shop/rules/r", 200, json!({"name": "r"}))];

@@ -93,7 +93,7 @@ fn every_page_of_the_description_answers_as_html_and_as_json() {
         let expected = if is_missing { (404, 1) } else { (200, 0) };
         assert_eq!((page.status, data["errors"].as_array().unwrap().len()), expected, "{path}: {data}");
     }
-    assert_eq!(visitor.api("/group?name=g")["reason"], "Nobody reads: the group has no members.");
+    assert_eq!(visitor.api("/group?name=g")["reason"], "Nothing is consuming: the group has no members.");
     assert_eq!(visitor.api("/topics/t/analysis")["parts"][0]["nulls"], 1);
     assert_eq!(visitor.get("/topics/missing/records").status, 404);
     assert_eq!(node.done(&["topic", "list", "-o", "name"]), "t\n");
@@ -129,7 +129,7 @@ fn one_console_shows_several_clusters_below_the_path_of_a_proxy() {
         ["\"second\"", "0", "\"delete\""]
     );
     assert!(table.lines().nth(1).is_some_and(|row| row.starts_with("second,in sync,1,1,")), "{table}");
-    assert!(refused.status == 403 && refused.body.contains("only reads"), "{}", refused.body);
+    assert!(refused.status == 403 && refused.body.contains("is read-only"), "{}", refused.body);
 }
 
 #[test]

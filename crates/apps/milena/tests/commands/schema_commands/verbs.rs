@@ -60,14 +60,14 @@ fn what_deletes_says_so_and_a_dry_run_deletes_nothing() {
     site.ends(
         "schema delete a/ü --permanent --dry-run",
         0,
-        "warning: this deletes 1 version of a/ü (1) for good",
+        "warning: this deletes 1 version of a/ü (1) permanently",
     );
     assert_eq!(
         site.ends("schema delete a/ü --version latest", 0, "can still be decoded").out,
         "a/ü: version 1 deleted\n"
     );
     site.refused("schema delete a/ü", 3, "is deleted");
-    site.ends("schema set a/ü --mode import", 2, "this removes 1 deleted subject for good");
+    site.ends("schema set a/ü --mode import", 2, "this removes 1 deleted subject permanently");
     assert_eq!(site.done("schema list --deleted -o template={deleted}"), "true\n");
     site.done("schema delete a/ü --permanent --yes");
     site.done("schema delete a/ü --if-exists");

@@ -64,7 +64,7 @@ fn the_way_back_waits_for_a_node_that_is_away() {
     };
     wait_until("the controller purges its log", &|| is_ready("a"));
     assert!(!is_ready("b"));
-    shows(&node, "doctor --all", "node 2 has not answered");
+    shows(&node, "doctor --all", "node 2 has not responded");
     let second = place.start("b", Some(&node), &[]);
     shows(&node, "doctor --all", "Apache Kafka can take over");
     assert!(is_ready("b"));

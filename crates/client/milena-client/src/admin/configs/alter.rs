@@ -104,7 +104,7 @@ impl Admin {
         let answer =
             self.ask(whom, &request, |answer| answer.responses.first().map_or(0, |it| it.error_code)).await?;
         let result = answer.responses.into_iter().next().ok_or_else(|| {
-            ClientError::malformed("IncrementalAlterConfigs", format!("no answer for {resource}"))
+            ClientError::malformed("IncrementalAlterConfigs", format!("no response for {resource}"))
         })?;
         Ok(outcome(&resource.to_string(), result.error_code, result.error_message, "ALTER_CONFIGS"))
     }

@@ -155,10 +155,9 @@ impl Admin {
             ..DescribeConfigsRequest::default()
         };
         let answer = self.ask(resource.whom(), &request, |_| 0).await?;
-        let result =
-            answer.results.into_iter().next().ok_or_else(|| {
-                ClientError::malformed("DescribeConfigs", format!("no answer for {resource}"))
-            })?;
+        let result = answer.results.into_iter().next().ok_or_else(|| {
+            ClientError::malformed("DescribeConfigs", format!("no response for {resource}"))
+        })?;
         Ok(outcome(&resource.to_string(), result.error_code, result.error_message, "DESCRIBE_CONFIGS")
             .map(|()| result.configs.into_iter().map(ConfigEntry::from).collect()))
     }

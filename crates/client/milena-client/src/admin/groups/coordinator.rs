@@ -68,7 +68,7 @@ pub(super) fn group_outcome(
 
 /// The error if a response has no entry for the group.
 pub(super) fn not_answered(api: &'static str, group: &str) -> ClientError {
-    ClientError::malformed(api, format!("no answer for the group {group}"))
+    ClientError::malformed(api, format!("no response for the group {group}"))
 }
 
 /// The error if the group does not exist.

@@ -140,7 +140,7 @@ impl Admin {
 }
 
 fn unanswered<R: Call>(partition: &TopicPartition) -> ClientError {
-    ClientError::malformed(R::API, format!("no answer for {partition}"))
+    ClientError::malformed(R::API, format!("no response for {partition}"))
 }
 
 fn is_passing(error: &ClientError) -> bool {

@@ -85,7 +85,7 @@ impl Admin {
         let newest = DescribeTransactionsRequest::MAX_VERSION;
         let answer = self.ask_coordinator_of(of, &request, newest, first_error).await?;
         let found = answer.transaction_states.into_iter().next().ok_or_else(|| {
-            ClientError::malformed(DescribeTransactionsRequest::API, format!("no answer for the {of}"))
+            ClientError::malformed(DescribeTransactionsRequest::API, format!("no response for the {of}"))
         })?;
         Ok(match outcome(&of.to_string(), found.error_code, None, "DESCRIBE") {
             Ok(()) => Ok(description(found, self.coordinator(of).await?)),

@@ -252,5 +252,5 @@ fn for_all(all: &Acknowledgements, result: &Result<(), ClientError>) -> Outcomes
 }
 
 fn unanswered() -> Result<(), ClientError> {
-    Err(ClientError::malformed("ShareAcknowledge", "no answer for a partition".to_owned()))
+    Err(ClientError::malformed("ShareAcknowledge", "no response for a partition".to_owned()))
 }

@@ -123,7 +123,7 @@ pub fn mismatch(value: &Json, kind: &Kind, logical: Option<Logical>, label: &str
             format!("a time that is no more precise than the unit of {it}")
         }
         (Some(Logical::Time(time)), _) => {
-            let mut wanted = "an integer, or a text like ".to_owned();
+            let mut wanted = "an integer, or a string like ".to_owned();
             time.print(0, &mut wanted);
             wanted
         }

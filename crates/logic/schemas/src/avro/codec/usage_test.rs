@@ -94,7 +94,7 @@ fn logical_values_are_never_rounded() {
         );
     }
     for json in ["'2026-02-29T00:00:00Z'", "'2026-01-01T00:00:00'", "0.5"] {
-        assert!(printed(TIME, json).starts_with("expected an integer, or a text like '1970-"), "{json}");
+        assert!(printed(TIME, json).starts_with("expected an integer, or a string like '1970-"), "{json}");
     }
     let finer = printed(TIME, "'2026-01-01T00:00:00.0001Z'");
     assert!(finer.contains("no more precise than the unit of timestamp-millis"), "{finer}");

@@ -28,7 +28,7 @@ impl Walk<'_> {
         if let (Some(format), Json::String(text)) = (schemas[id].format, value) {
             self.steps.spend(text.len())?;
             if !(format.accepts)(text) {
-                return Err(Fault::expected(&format!("a text of the format {}", format.name), value));
+                return Err(Fault::expected(&format!("a string of the format {}", format.name), value));
             }
         }
         let Json::Object(members) = value else { return Ok(()) };

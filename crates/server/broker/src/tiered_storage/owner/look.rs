@@ -98,7 +98,7 @@ impl Ownership {
         if memory.marker.is_some() && marker.is_none() {
             tracing::error!(
                 code = "remote-storage",
-                "the owner marker has gone, so the store may have lost more: the archive is written anew, and `milena backup` checks the rest"
+                "the owner marker has gone, so object storage may have lost more: the archive is written anew, and `milena backup` checks the rest"
             );
             self.archive_anew();
         }
@@ -146,7 +146,7 @@ impl Ownership {
         let metadata = self.tier.partitions.metadata();
         let applied = || metadata.image().provenance.offset;
         if applied().0 < marker.metadata_offset && !metadata.catch_up(&self.tier.controller).await {
-            return Err("no controller answers".to_owned());
+            return Err("no controller responds".to_owned());
         }
         let registrations: Vec<_> =
             metadata.image().cluster.brokers().map(|it| (Offset(it.epoch.0), it.incarnation_id)).collect();

@@ -182,7 +182,7 @@ impl Ownership {
             fence.unconfirmed.clear();
         });
         let deletes = if standing == Standing::Forgetful { Err(FORGETFUL.into()) } else { Ok(()) };
-        self.tier.problems.note("nothing is deleted from the store", deletes);
+        self.tier.problems.note("nothing is deleted from object storage", deletes);
     }
 
     /// After a take-over, any log may be older than the store.

@@ -176,7 +176,7 @@ impl Resumption {
         let route = Route::of(own, &indexes, AtGap::KeepOlder);
         let chosen = route.tail.iter().map(|index| &pieces[*index]);
         for (piece, _) in chosen.clone().filter(|(it, _)| it.is_damaged) {
-            tracing::error!(code = "remote-storage", partition = %partition.name(), first = piece.start_offset, last = piece.end_offset - 1, "records are lost, because they were damaged before they could be saved");
+            tracing::error!(code = "remote-storage", partition = %partition.name(), first = piece.start_offset, last = piece.end_offset - 1, "records are lost, because they were corrupted before they could be saved");
         }
         let parts = chosen.map(|(_, part)| part.clone()).collect();
         Ok(Refill {

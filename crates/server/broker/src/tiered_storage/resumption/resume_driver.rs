@@ -116,7 +116,7 @@ impl Driver<'_> {
                 Err(_) if self.resumption.has_loss(partition) => {
                     return plan.await.inspect(|_| *answered_at.lock() = Instant::now());
                 }
-                Err(_) if left.is_zero() => return Err("the store does not answer".into()),
+                Err(_) if left.is_zero() => return Err("object storage does not respond".into()),
                 Err(_) => {}
             }
         }
@@ -163,15 +163,15 @@ impl Driver<'_> {
         if let Err(Failed(reason)) = outcome {
             if !is_overdue || has_loss && !partition.log().config().unclean_leader_election_enable {
                 return Err(format!(
-                    "{name} has lost records, and waits for those in the store: {reason}; unclean.leader.election.enable=true for the topic gives them up"
+                    "{name} has lost records, and waits for those in object storage: {reason}; unclean.leader.election.enable=true for the topic gives them up"
                 ));
             }
-            tracing::warn!(code = "remote-storage", partition = %name, reason, "the log is served, although the store may have more records");
+            tracing::warn!(code = "remote-storage", partition = %name, reason, "the log is served, although object storage may have more records");
         }
         if has_loss && self.resumption.ownership.replacement().is_none() {
             let aborted = self.resumption.abort_cut_transactions(partition, epoch).await;
             aborted.map_err(|Failed(reason)| {
-                format!("{name} cannot go on after the records in the store: {reason}")
+                format!("{name} cannot continue after the records in object storage: {reason}")
             })?;
         }
         Ok(())

@@ -40,7 +40,7 @@ impl Resumption {
         if let Some(markers) = markers.take(now_ms) {
             self.append_to_held(partition, epoch, markers.batches, log.log_start_offset()).await?;
         }
-        tracing::warn!(code = "remote-storage", partition = %partition.name(), %end, aborted_transactions, "the log had lost records, and goes on after those in the store; any later ones are lost");
+        tracing::warn!(code = "remote-storage", partition = %partition.name(), %end, aborted_transactions, "the log had lost records, and continues after those in object storage; any later ones are lost");
         Ok(())
     }
 

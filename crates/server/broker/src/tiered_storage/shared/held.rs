@@ -93,7 +93,7 @@ impl SharedStorage {
         let held = self.held.lock().entry(id, Held::default());
         let content = held.content.get_or_try_init(|| objects.get(id, None)).await?.clone();
         if has_lost && held.is_original {
-            tracing::warn!(code = "remote-storage", object = %id, "remote storage has lost or damaged a shared object; it is written again");
+            tracing::warn!(code = "remote-storage", object = %id, "remote storage has lost or corrupted a shared object; it is written again");
             objects.put(id, content.clone()).await?;
         }
         self.held.lock().entry(id, held);

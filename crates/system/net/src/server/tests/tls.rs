@@ -125,7 +125,7 @@ async fn both_sides_say_what_is_wrong_with_a_certificate() {
             ours.issue_changed("client", &host, |it| {
                 it.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
             }),
-            Some("the certificate of client is refused: it is not for server authentication"),
+            Some("the certificate of client is rejected: it is not for server authentication"),
             None,
         ),
         (
@@ -133,14 +133,14 @@ async fn both_sides_say_what_is_wrong_with_a_certificate() {
                 it.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
             }),
             None,
-            Some("the certificate of server is refused: it is not for client authentication"),
+            Some("the certificate of server is rejected: it is not for client authentication"),
         ),
         (
             ours.issue_changed("encrypter", &host, |it| {
                 it.key_usages = vec![KeyUsagePurpose::KeyEncipherment]
             }),
-            Some("the certificate of encrypter is refused: its key may not sign"),
-            Some("the certificate of encrypter is refused: its key may not sign"),
+            Some("the certificate of encrypter is rejected: its key may not sign"),
+            Some("the certificate of encrypter is rejected: its key may not sign"),
         ),
     ] {
         let good = ours.issue("good", &host);

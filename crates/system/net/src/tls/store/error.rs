@@ -12,7 +12,7 @@ pub enum StoreError {
         found: &'static str,
     },
     /// The format is known, its content is damaged or cut.
-    #[error("the {format} is damaged: {detail}")]
+    #[error("the {format} is corrupt: {detail}")]
     Malformed {
         /// Such as `PKCS12`.
         format: &'static str,
@@ -26,7 +26,7 @@ pub enum StoreError {
         what: String,
     },
     /// The password is not that of the store or key.
-    #[error("the password is wrong, or the file is damaged")]
+    #[error("the password is wrong, or the file is corrupt")]
     WrongPassword,
     /// There is a password on it, and none was given.
     #[error("it is encrypted, and no password is set")]

@@ -217,10 +217,10 @@ fn unknown_formats_are_refused_by_name() {
         (&b""[..], "this is empty, not PEM, JKS or PKCS12"),
         (b"hello", "this is text without -----BEGIN, not PEM, JKS or PKCS12"),
         (&[0xff; 9], "this is something else, not PEM, JKS or PKCS12"),
-        (b"-----BEGIN CERTIFICATE-----\nMII", "the PEM is damaged: a section has no end"),
+        (b"-----BEGIN CERTIFICATE-----\nMII", "the PEM is corrupt: a section has no end"),
         (
             b"-----BEGIN CERTIFICATE----- M#I -----END CERTIFICATE-----",
-            "the PEM is damaged: a section is not Base64",
+            "the PEM is corrupt: a section is not Base64",
         ),
         (
             b"-----BEGIN OPENSSH PRIVATE KEY----- MIIB -----END OPENSSH PRIVATE KEY-----",

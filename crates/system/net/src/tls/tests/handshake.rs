@@ -56,12 +56,12 @@ async fn a_server_that_cannot_be_trusted_is_named_with_the_reason() {
             theirs.issue("stranger", &host),
             "the certificate of stranger was issued by their-ca, which is not in the trust store",
         ),
-        (long.issue("deep", &host), "the certificate of deep is refused"),
+        (long.issue("deep", &host), "the certificate of deep is rejected"),
         (
             ours.issue_changed("client", &host, |it| {
                 it.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
             }),
-            "the certificate of client is refused",
+            "the certificate of client is rejected",
         ),
     ];
     let trusted = format!("{}{root}", ours.pem);

@@ -69,7 +69,7 @@ fn a_file_that_changes_is_read_again() {
     assert_eq!(tls.certificates().renew_changed_files(), Ok(false));
     std::fs::write(&path, "-----BEGIN nothing").unwrap();
     let error = tls.certificates().renew_changed_files().unwrap_err().to_string();
-    assert!(error.contains("node.pem: the PEM is damaged"), "{error}");
+    assert!(error.contains("node.pem: the PEM is corrupt"), "{error}");
 }
 
 #[test]

@@ -66,7 +66,7 @@ fn what_is_not_supported_is_refused_with_the_key_and_a_way_out() {
         ),
         (
             &[("ssl.engine.factory.class", "com.example.Factory")],
-            "ssl.engine.factory.class=com.example.Factory: classes of Java are not loaded: remove the key",
+            "ssl.engine.factory.class=com.example.Factory: Java classes are not loaded: remove the key",
         ),
         (
             &[("ssl.keystore.type", "BCFKS"), ("ssl.keystore.location", "x")],

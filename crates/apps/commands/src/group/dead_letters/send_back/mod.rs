@@ -42,15 +42,15 @@ pub struct SendBackArguments {
     #[command(flatten)]
     pub which: LetterArguments,
 
-    /// All letters of the group that wait.
+    /// All pending dead letters of the group.
     #[arg(long)]
     pub all: bool,
 
     #[command(flatten)]
     pub route: RouteArguments,
 
-    /// Also if the topic is compacted, is not read by the group, or seems newer than the letter; and also copies of records that
-    /// were compacted or not committed.
+    /// Send even if the topic is compacted, is not read by the group, or seems newer than the dead letter; also send copies of records
+    /// that were compacted or not committed.
     #[arg(long)]
     pub force: bool,
 
@@ -65,7 +65,7 @@ pub struct RouteArguments {
     #[arg(long, value_name = "TOPIC", add = completion::topics())]
     pub to: Option<String>,
 
-    /// Also send letters that were sent back before.
+    /// Also send dead letters that were sent back before.
     #[arg(long)]
     pub again: bool,
 }

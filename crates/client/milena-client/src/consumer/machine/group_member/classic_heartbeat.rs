@@ -27,7 +27,7 @@ impl GroupMember {
         }
         let ends = self.heard_at + self.config.session_timeout;
         if now >= ends {
-            coordinator.lose(&"no heartbeat was answered within session.timeout.ms");
+            coordinator.lose(&"no heartbeat was acknowledged within session.timeout.ms");
             self.heard_at = now;
         }
         let due = self.beat_at + self.config.heartbeat_interval;

@@ -187,7 +187,7 @@ impl GroupMember {
                 output.report(error);
             }
             _ if error.is_about_connection() => coordinator.lose(&error),
-            _ if error.is_retriable() => tracing::debug!(%error, "the heartbeat is tried again"),
+            _ if error.is_retriable() => tracing::debug!(%error, "the heartbeat is retried"),
             _ => {
                 self.fatal.get_or_insert(error);
             }

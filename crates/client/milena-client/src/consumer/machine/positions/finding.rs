@@ -339,5 +339,5 @@ fn spec(to: OffsetReset, wall_ms: i64) -> OffsetSpec {
 }
 
 pub(in crate::consumer::machine) fn unanswered(api: &'static str, partition: &TopicPartition) -> ClientError {
-    ClientError::malformed(api, format!("no answer for {partition}"))
+    ClientError::malformed(api, format!("no response for {partition}"))
 }
