@@ -2,7 +2,7 @@
 # Nobody logs in, so every port is published only on this machine.
 services:
   milena:
-    image: ${MILENA_IMAGE:-milena:0.1.1}
+    image: ${MILENA_IMAGE:-milena:0.2.0}
     command: [start, --all]
     ports:
       - 127.0.0.1:9092:9092 # Kafka; other containers use milena:29092

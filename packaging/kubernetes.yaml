@@ -98,7 +98,7 @@ spec:
                 labelSelector: {matchLabels: {app: kafka}}
       containers:
         - name: milena
-          image: milena:0.1.1
+          image: milena:0.2.0
           args: [start]
           securityContext:
             allowPrivilegeEscalation: false
