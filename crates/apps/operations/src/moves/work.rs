@@ -54,7 +54,7 @@ pub struct Work {
     /// By broker: its cordoned directories before and afterwards.
     pub cordons: BTreeMap<NodeId, [Vec<String>; 2]>,
     /// The partitions that stay where they are, and get their preferred leaders. Elections are not undone.
-    pub(crate) elections: Vec<TopicPartition>,
+    pub elections: Vec<TopicPartition>,
 }
 
 /// A replica that gets another directory of its broker.
