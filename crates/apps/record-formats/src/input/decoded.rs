@@ -2,7 +2,7 @@
 
 use std::io::{self, Cursor, Read};
 
-use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
 
 /// The bytes of a file, or of standard input.
@@ -13,7 +13,7 @@ const GZIP: &[u8] = &[0x1f, 0x8b];
 /// As in Git and grep, a zero byte within this many bytes marks a binary file.
 const HEAD_BYTES: usize = 8 << 10;
 const BINARY: &str = "is not text (it contains zero bytes): unpack it, or export it as CSV or JSON; \
-    for UTF-16 without a byte-order mark, add --encoding utf-16le or utf-16be; to send binary lines, add --raw";
+    for UTF-16 without a byte-order mark, add --encoding utf-16le or utf-16be; if the records contain zero bytes, add --encoding utf-8";
 
 const BYTE_ORDER_MARKS: [&[u8]; 3] = [b"\xef\xbb\xbf", b"\xff\xfe", b"\xfe\xff"];
 
@@ -42,10 +42,12 @@ pub(super) fn open(mut source: Source, encoding: Option<&'static Encoding>) -> i
 }
 
 fn open_text(head: Vec<u8>, source: Source, encoding: Option<&'static Encoding>) -> io::Result<Opened> {
-    let (encoding, start) = Encoding::for_bom(&head).unwrap_or((encoding.unwrap_or(UTF_8), 0));
-    if head.contains(&0) && ![UTF_16LE, UTF_16BE].contains(&encoding) {
-        return Err(no_text(BINARY));
-    }
+    let (encoding, start) = match (Encoding::for_bom(&head), encoding) {
+        (Some(marked), _) => marked,
+        (None, Some(given)) => (given, 0),
+        (None, None) if head.contains(&0) => return Err(no_text(BINARY)),
+        (None, None) => (UTF_8, 0),
+    };
     let text = Box::new(Cursor::new(head[start..].to_vec()).chain(source));
     Ok(match encoding == UTF_8 {
         // Lines are not validated, so they may contain other bytes, too.
@@ -184,7 +186,8 @@ mod tests {
             assert_eq!(read(&saved, None).as_deref(), Ok(expected.as_bytes()));
         }
         assert_eq!(read(b"Z\xfcrich \x80", Some(WINDOWS_1252)).as_deref(), Ok("Zürich €".as_bytes()));
-        assert_eq!(read(b"a\0\n\0", Some(UTF_16LE)).as_deref(), Ok(&b"a\n"[..]));
+        assert_eq!(read(b"a\0\n\0", Some(encoding_rs::UTF_16LE)).as_deref(), Ok(&b"a\n"[..]));
+        assert_eq!(read(b"a\0b\n", Some(UTF_8)).as_deref(), Ok(&b"a\0b\n"[..]));
         assert_eq!(read(b"\xff\x01bytes", None).as_deref(), Ok(&b"\xff\x01bytes"[..]));
     }
 
