@@ -206,6 +206,7 @@ impl Progress {
     /// Continues the work of a predecessor in a log that ends here. Returns whether the log is shorter than the finished offsets.
     pub(crate) fn take_over(&mut self, log_end: i64) -> bool {
         let is_cut = self.done.from(log_end).is_some();
+        self.stored.first_open = self.stored.first_open.min(log_end);
         self.done.remove(log_end..i64::MAX);
         self.marked.remove(log_end..i64::MAX);
         self.failures.split_off(&log_end);
