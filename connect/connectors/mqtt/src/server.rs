@@ -119,7 +119,8 @@ fn tls(settings: &Settings, directories: &Directories) -> Result<ClientTls, Prob
 
 impl Uri {
     fn parse(text: &str) -> Option<Self> {
-        let url = Url::parse(text).ok().filter(|_| !text.contains(['@', ',', '?', '#']))?;
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-:[]/".contains(&byte);
+        let url = Url::parse(text).ok().filter(|_| text.bytes().all(is_plain))?;
         let (has_tls, default_port) = match (url.scheme(), url.path().trim_end_matches('/')) {
             ("tcp" | "mqtt", "") => (false, 1883),
             ("ssl" | "mqtts", "") => (true, 8883),

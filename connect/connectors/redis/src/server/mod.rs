@@ -69,11 +69,11 @@ impl Url {
     fn parse(text: &str) -> Option<Self> {
         let (scheme, rest) =
             text.split_once("://").filter(|(scheme, _)| matches!(*scheme, "redis" | "rediss"))?;
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-:[]/".contains(&byte);
         // Generated passwords often contain an unescaped `/`, `?` or `#`, which would end the authority of a URL.
         let (login, rest) = rest.rsplit_once('@').unwrap_or(("", rest));
         let (user, password) = login.split_once(':').unwrap_or(("", login));
-        let url =
-            url::Url::parse(&format!("redis://{rest}")).ok().filter(|_| !rest.contains([',', '?', '#']))?;
+        let url = url::Url::parse(&format!("redis://{rest}")).ok().filter(|_| rest.bytes().all(is_plain))?;
         let decoded = |text: &str| {
             (!text.is_empty()).then(|| percent_decode_str(text).decode_utf8_lossy().into_owned())
         };
