@@ -38,9 +38,4 @@ impl ElectionState {
     pub fn is_leader(&self, node: NodeId) -> bool {
         self.leader_id == Some(node)
     }
-
-    /// Whether this replica voted for `candidate`; a vote written under `kraft.version` 0 names only the node.
-    pub fn is_voted_candidate(&self, candidate: &ReplicaKey) -> bool {
-        self.voted_key.is_some_and(|voted| voted.admits(candidate))
-    }
 }

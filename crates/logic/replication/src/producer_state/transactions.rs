@@ -46,11 +46,6 @@ impl ProducerState {
         }
     }
 
-    /// First offset of an open transaction.
-    pub fn first_undecided_offset(&self) -> Option<Offset> {
-        self.ongoing.first_key_value().map(|(offset, _)| *offset)
-    }
-
     /// Transactions whose marker is below `high_watermark` do not hold back the last stable offset any more.
     pub fn on_high_watermark_updated(&mut self, high_watermark: Offset) {
         self.unreplicated

@@ -192,12 +192,12 @@ impl Backups {
         // A cluster that may not delete would write the same pack again and again.
         self.deletions.check_may_record_deletions().await?;
         let id = self.pack_id(replaced[0].source, &needed);
+        assert!(!replaced.contains(&id), "a merge never deletes the pack that it has written");
         self.put_pieces(id.clone(), needed.clone()).await?;
         let read = parcels::download(&self.tier.segments, &id).await?;
         let ground = Candidate::MergedPacks { written: &needed, read: &read }
             .ground()
             .ok_or_else(|| id.damaged("it has other records"))?;
-        assert!(!replaced.contains(&id), "a merge never deletes the pack that it has written");
         Ok(self.deletions.delete_parcels(&replaced, ground).await?)
     }
 }
