@@ -46,7 +46,7 @@ fn a_file_is_sent_as_what_it_says() {
         assert_eq!(printed, "k1=Zürich:7\nk2=:-1\n", "{name}");
     }
     let workbook = file(&node, "sales.xlsx", b"PK\x03\x04\x14\0");
-    node.refused(&["produce", "t", &workbook], 2, "sales.xlsx: is not text");
+    node.refused(&["produce", "t", &workbook], 2, "sales.xlsx: is a workbook");
     node.done(&["produce", "t", &file(&node, "raw", b"a\r\n"), "--raw", "--key", "of-all"]);
     assert_eq!(node.done(&["consume", "-t", "t", "-o", "-1", "-e", "-f", "%k=%s{hex}\\n"]), "of-all=610d\n");
 }

@@ -10,10 +10,30 @@ pub(super) type Source = Box<dyn Read + Send>;
 
 const GZIP: &[u8] = &[0x1f, 0x8b];
 
-/// As in Git and grep, a zero byte within this many bytes marks a binary file.
-const HEAD_BYTES: usize = 8 << 10;
-const BINARY: &str = "is not text (it contains zero bytes): unpack it, or export it as CSV or JSON; \
-    for UTF-16 without a byte-order mark, add --encoding utf-16le or utf-16be; if the records contain zero bytes, add --encoding utf-8";
+/// The first bytes of files that are not text, and the advice for each kind.
+const NO_TEXT: [(&[u8], &str); 12] = [
+    (b"PK\x03\x04", "is a workbook or another ZIP archive: save the sheet as CSV, and send that with --csv"),
+    (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "is a workbook: save the sheet as CSV, and send that with --csv"),
+    (b"\x28\xb5\x2f\xfd", "is compressed with zstd: unpack it first, with zstd -d"),
+    (b"\xfd7zXZ\0", "is compressed with xz: unpack it first, with xz -d"),
+    (b"BZh91AY&SY", "is compressed with bzip2: unpack it first, with bzip2 -d"),
+    (b"\x04\x22\x4d\x18", "is compressed with lz4: unpack it first, with lz4 -d"),
+    (b"7z\xbc\xaf\x27\x1c", "is a 7z archive: unpack it first, with 7z x"),
+    // A file begins with a page or its description, and both with this byte.
+    (b"PAR1\x15", "is a Parquet file: save its rows as CSV, and send that with --csv"),
+    (b"ARROW1\0\0", "is an Arrow file: save its rows as CSV, and send that with --csv"),
+    (
+        b"Obj\x01",
+        "is an Avro file: write its records as JSON, with avro-tools tojson, and send that with --json",
+    ),
+    (b"SQLite format 3\0", "is an SQLite database: export a table as CSV, and send that with --csv"),
+    (b"%PDF-", "is a PDF document: save the table as CSV, and send that with --csv"),
+];
+
+/// Text can begin with this, too, but does not have control characters right after it.
+const ORC: &[u8] = b"ORC";
+const ORC_HEAD: usize = 6;
+const ORC_ADVICE: &str = "is an ORC file: save its rows as CSV, and send that with --csv";
 
 const BYTE_ORDER_MARKS: [&[u8]; 3] = [b"\xef\xbb\xbf", b"\xff\xfe", b"\xfe\xff"];
 
@@ -42,31 +62,35 @@ pub(super) fn open(mut source: Source, encoding: Option<&'static Encoding>) -> i
 }
 
 fn open_text(head: Vec<u8>, source: Source, encoding: Option<&'static Encoding>) -> io::Result<Opened> {
-    let (encoding, start) = match (Encoding::for_bom(&head), encoding) {
-        (Some(marked), _) => marked,
-        (None, Some(given)) => (given, 0),
-        (None, None) if head.contains(&0) => return Err(no_text(BINARY)),
-        (None, None) => (UTF_8, 0),
-    };
+    let has_control = head.iter().any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace());
+    if head.starts_with(ORC) && has_control {
+        return Err(no_text(ORC_ADVICE));
+    }
+    if let Some((_, advice)) = NO_TEXT.iter().find(|(first, _)| head.starts_with(first)) {
+        return Err(no_text(advice));
+    }
+    let marked = Encoding::for_bom(&head);
+    let start = marked.map_or(0, |(_, length)| length);
     let text = Box::new(Cursor::new(head[start..].to_vec()).chain(source));
-    Ok(match encoding == UTF_8 {
-        // Lines are not validated, so they may contain other bytes, too.
-        true => Opened { text, is_unchanged: start == 0 },
-        false => Opened { text: Box::new(Decoding::new(text, encoding)), is_unchanged: false },
+    Ok(match marked.map(|(encoding, _)| encoding).or(encoding) {
+        // Without a known encoding, lines may contain any bytes.
+        None => Opened { text, is_unchanged: start == 0 },
+        Some(encoding) if encoding == UTF_8 => Opened { text, is_unchanged: start == 0 },
+        Some(encoding) => Opened { text: Box::new(Decoding::new(text, encoding)), is_unchanged: false },
     })
 }
 
-/// Reads what is available, and waits for more only to complete a signature: at a terminal, the rest is typed later.
+/// Reads only as many bytes as are needed: at a terminal, the rest is typed later.
 fn first_bytes(source: &mut Source) -> io::Result<Vec<u8>> {
-    let (mut head, mut buffer) = (Vec::new(), [0; HEAD_BYTES]);
-    while BYTE_ORDER_MARKS
-        .iter()
-        .chain([&GZIP])
-        .any(|mark| mark.len() > head.len() && mark.starts_with(&head))
+    let known = || NO_TEXT.iter().map(|(first, _)| *first).chain(BYTE_ORDER_MARKS).chain([GZIP, ORC]);
+    let mut head = Vec::new();
+    while known().any(|first| first.len() > head.len() && first.starts_with(&head))
+        || (head.starts_with(ORC) && head.len() < ORC_HEAD)
     {
-        match source.read(&mut buffer) {
+        let mut byte = [0];
+        match source.read(&mut byte) {
             Ok(0) => break,
-            Ok(count) => head.extend(&buffer[..count]),
+            Ok(_) => head.push(byte[0]),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) => return Err(error),
         }
@@ -181,14 +205,15 @@ mod tests {
             (packed(text.as_bytes()), text),
             (packed(&marked), text),
             ([packed(b"a\n"), packed(b"b\n")].concat(), "a\nb\n"),
+            (b"P".to_vec(), "P"),
+            (b"ORCHESTRA\n".to_vec(), "ORCHESTRA\n"),
+            (b"ORC\n\nPAR1\n".to_vec(), "ORC\n\nPAR1\n"),
             (Vec::new(), ""),
         ] {
             assert_eq!(read(&saved, None).as_deref(), Ok(expected.as_bytes()));
         }
         assert_eq!(read(b"Z\xfcrich \x80", Some(WINDOWS_1252)).as_deref(), Ok("Zürich €".as_bytes()));
-        assert_eq!(read(b"a\0\n\0", Some(encoding_rs::UTF_16LE)).as_deref(), Ok(&b"a\n"[..]));
-        assert_eq!(read(b"a\0b\n", Some(UTF_8)).as_deref(), Ok(&b"a\0b\n"[..]));
-        assert_eq!(read(b"\xff\x01bytes", None).as_deref(), Ok(&b"\xff\x01bytes"[..]));
+        assert_eq!(read(b"\xff\x00bytes", None).as_deref(), Ok(&b"\xff\x00bytes"[..]));
     }
 
     #[test]
@@ -197,10 +222,14 @@ mod tests {
             let refusal = read(bytes, None).expect_err("refused");
             assert!(refusal.contains(words), "{refusal}");
         };
-        check(b"PK\x03\x04\x14\0", "export it as CSV");
-        check(&packed(b"PK\x03\x04\x14\0"), "export it as CSV");
-        check(b"PAR1\x15\x04\x15\x10\x15\x14\x4c\x15\x02\x15\0", "is not text");
-        check(&utf16("a,b\n", u16::to_le_bytes)[2..], "--encoding utf-16le");
+        check(b"PK\x03\x04\x14\0", "save the sheet as CSV");
+        check(&packed(b"PK\x03\x04\x14\0"), "save the sheet as CSV");
+        check(b"\x28\xb5\x2f\xfd\0", "zstd -d");
+        check(b"PAR1\x15\x04\x15", "Parquet");
+        check(b"Obj\x01\x04\x14avro.codec", "avro-tools tojson");
+        for orc in [b"ORC\n\x06\x12\x04", b"ORC\x11\0\0\n", b"ORC\x08\x03\x10\0"] {
+            check(orc, "ORC");
+        }
         check(&packed(b"text")[..12], "incomplete deflate stream");
         check(&utf16("odd", u16::to_le_bytes)[..7], "not text in UTF-16LE");
     }

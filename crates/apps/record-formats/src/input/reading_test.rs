@@ -269,6 +269,8 @@ fn a_title_above_a_header_is_told_before_anything_is_sent() {
     let dates =
         read(&[b"at,n\n20261121,1\n"], 7, &csv(RowFormat { columns: dated.clone(), ..RowFormat::default() }));
     assert_eq!(dates, ["2 NULL={\"at\":\"20261121\",\"n\":\"1\"} at 1795219200000"]);
+    let utf16 = "row 1: has zero bytes, as in UTF-16: add --encoding utf-16le";
+    check("a\0,\0b\0\n\0", &csv(RowFormat::default()), &[utf16]);
     for json in ["[\n  {\"a\": 1}\n]\n", "{\"a\":1}\n{\"a\":2}\n"] {
         let expected = "row 1: looks like JSON, not like a CSV header: --json sends each object as a record";
         check(json, &csv(RowFormat::default()), &[expected]);

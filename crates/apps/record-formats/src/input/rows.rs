@@ -57,6 +57,10 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
         header = next_filled(rows)?;
     }
     let Some((number, names)) = header else { return Ok(()) };
+    if names.iter().any(|name| name.contains(&0)) {
+        let encoding = if names[0].starts_with(&[0]) { "utf-16be" } else { "utf-16le" };
+        return Err((number, format!("has zero bytes, as in UTF-16: add --encoding {encoding}")));
+    }
     if matches!(names[0].trim_ascii(), [b'[' | b'{'] | [b'[', b'{', ..] | [b'{', b'"', ..]) {
         return Err((
             number,

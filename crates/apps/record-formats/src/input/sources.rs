@@ -94,17 +94,16 @@ impl Content {
 pub fn whole_text(path: &Path, bytes_max: usize) -> Result<String, Failure> {
     let wrong = |reason: String| Failure::usage("input", reason).about(path.display());
     let mut bytes = Vec::new();
-    let raw = Encoded { encoding: None, is_raw: true };
-    for source in Input::open(&[path.to_owned()], raw)?.sources {
-        let file = source.content.text(raw);
-        file.and_then(|file| file.take(bytes_max as u64 + 1).read_to_end(&mut bytes))
+    for source in Input::open(&[path.to_owned()], Encoded::default())?.sources {
+        let text = source.content.text(Encoded::default());
+        text.and_then(|text| text.take(bytes_max as u64 + 1).read_to_end(&mut bytes))
             .map_err(|error| wrong(error.to_string()))?;
     }
     if bytes.len() > bytes_max {
         return Err(wrong(format!("has more than {bytes_max} bytes")));
     }
-    let text = types::text::decode(&bytes).ok().filter(|text| !text.contains('\0'));
-    text.map(String::from).ok_or_else(|| wrong("has an unknown encoding: save it as UTF-8".to_owned()))
+    let text = String::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
+    text.ok_or_else(|| wrong("has an unknown encoding: save it as UTF-8".to_owned()))
 }
 
 /// A file's text, and its length if that is known.
@@ -163,7 +162,7 @@ mod tests {
         let path = |name: &str| directory.path().join(name);
         std::fs::write(path("a"), "one\n").expect("written");
         std::fs::write(path("b"), "two\n").expect("written");
-        std::fs::write(path("c.xlsx"), "PK\x03\x04\x14\0").expect("written");
+        std::fs::write(path("c.xlsx"), "PK\x03\x04").expect("written");
         let open = |names: &[&str]| {
             let files: Vec<_> = names.iter().map(|name| path(name)).collect();
             Input::open(&files, Encoded::default())
@@ -174,6 +173,6 @@ mod tests {
         assert!(refusal(&["a", "c"]).contains("No such file"));
         assert!(refusal(&["a", ""]).contains("is a directory"));
         let workbook = refusal(&["a", "c.xlsx"]);
-        assert!(workbook.contains("c.xlsx: is not text"), "{workbook}");
+        assert!(workbook.contains("c.xlsx: is a workbook"), "{workbook}");
     }
 }
