@@ -5,7 +5,7 @@ import contextlib
 from harness.checks import equal, true
 from harness.faults.store_proxy import StoreProxy
 from harness.nodes import earlier
-from harness.nodes.sites import Site, archiving
+from harness.nodes.sites import Site, archiving, by_partition
 from harness.nodes.tiers import Bucket, await_value
 
 # The last release without archives and owners.
@@ -24,7 +24,9 @@ def fill(site: Site) -> None:
     site.do("group reset readers --execute -t tiered -t diskless --to-offset 3")
     site.do("backup --require-all")
     site.send("diskless", 4, 6)
-    await_value(lambda: site.restore("--dry-run")["diskless-0"]["end_offset"], 18, "the saved end")
+    # The earlier release does not report whether a restore is complete.
+    plan = f"{site.restoring} --dry-run"
+    await_value(lambda: by_partition(site.do(plan))["diskless-0"]["end_offset"], 18, "the saved end")
     equal([key for key in site.keys() if key.endswith("/owner")], [], "the owner markers of the earlier release")
 
 
