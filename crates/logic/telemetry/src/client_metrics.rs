@@ -131,11 +131,6 @@ impl ClientMetrics {
         self.clients.iter().map(|(id, client)| (*id, &client.traits, &client.properties[..]))
     }
 
-    /// The names of what clients say about themselves (KIP-714).
-    pub fn property_names() -> &'static [&'static str] {
-        &PROPERTIES
-    }
-
     /// How many values of reports were left out since the start, because there are too many.
     pub fn dropped(&self) -> u64 {
         self.dropped

@@ -22,12 +22,6 @@ impl Log {
         self.lock().producers.remove_expired(now_ms, self.settings.producer_id_expiration.ms())
     }
 
-    /// When the producer of the oldest open transaction last wrote, in milliseconds; used to detect hanging
-    /// transactions.
-    pub fn oldest_transaction_last_timestamp_ms(&self) -> Option<i64> {
-        self.lock().producers.oldest_transaction_last_timestamp_ms()
-    }
-
     /// Whether this producer has an open transaction here.
     pub fn has_ongoing_transaction(&self, producer_id: ProducerId, epoch: ProducerEpoch) -> bool {
         self.lock().producers.has_ongoing_transaction(producer_id, epoch)

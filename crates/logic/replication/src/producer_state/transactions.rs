@@ -76,12 +76,6 @@ impl ProducerState {
         }
     }
 
-    /// When the producer of the oldest open transaction last wrote, in milliseconds. Identifies hanging transactions.
-    pub fn oldest_transaction_last_timestamp_ms(&self) -> Option<i64> {
-        let (_, oldest) = self.ongoing.first_key_value()?;
-        self.producers.get(&oldest.producer_id).map(|entry| entry.last_timestamp_ms)
-    }
-
     /// Whether this producer, at exactly this epoch, has an open transaction here.
     pub fn has_ongoing_transaction(&self, producer_id: ProducerId, epoch: types::ProducerEpoch) -> bool {
         self.producers.get(&producer_id).is_some_and(|entry| {

@@ -27,12 +27,6 @@ impl TlsError {
     ) -> Self {
         Self { key: key.to_owned(), found: found.into(), problem: problem.into(), repair: repair.into() }
     }
-
-    /// The same with a prefix in front of the key, such as `listener.name.internal.`.
-    #[must_use]
-    pub fn with_prefix(self, prefix: &str) -> Self {
-        Self { key: format!("{prefix}{}", self.key), ..self }
-    }
 }
 
 impl fmt::Display for TlsError {

@@ -102,8 +102,6 @@ fn a_listener_needs_a_certificate_and_secrets_are_not_shown() {
         error.to_string().starts_with("ssl.keystore.location: a listener with TLS needs a certificate"),
         "{error}"
     );
-    let error = error.with_prefix("listener.name.internal.");
-    assert_eq!(error.key, "listener.name.internal.ssl.keystore.location");
     let node = Authority::new("ca").issue("kafka1", &["localhost"]);
     let shown = format!("{:?}", server_tls(settings(Some(&node), None, &[])));
     assert!(shown.contains("[hidden]") && !shown.contains("BEGIN"), "{shown}");
