@@ -23,7 +23,7 @@ cold        CPU-seconds and rate for N megabytes that kcat consumes after they w
             partition and with eight
 crowded     the 99th percentile of a producer's latency, alone and while 200 connections send single records to another partition
 scaling     what Milena's memory, CPU and times grow by with partitions, connections, groups, nodes and bytes, at a usual size and
-            at ten times that size (harness/costs/slopes.py)
+            at ten times that size (harness/costs/growth/slopes.py)
 start       exec to the first answered Metadata request on a fresh directory, on disk and in memory (/dev/shm: without
             the time of fsync); resident memory when idle; size of the program
 partitions  exec to a topic of 1,000 partitions all served, after a clean stop and after kill -9
@@ -155,7 +155,6 @@ from harness.costs import (
     registry_costs,
     rounds,
     security_costs,
-    slopes,
     streams_costs,
     throughput,
     validation_costs,
@@ -172,6 +171,7 @@ from harness.costs.connect import (
 )
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, tls_floor
+from harness.costs.growth import slopes
 from harness.costs.replicated import chart_costs, comparison, link_costs
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.jms import costs as jms_costs

@@ -1,0 +1,1 @@
+"""Measurements at a usual size and at ten times that size."""
