@@ -2,7 +2,7 @@
 """Measures Milena beside Apache Kafka on one machine in one run, and prints a table in Markdown.
 
     bench.py [--megabytes N] [--schemas N] [--rows N] [--events N] [--keys N] [--warm-seconds N] [--rounds N]
-             [--only milena|oracle] [MEASUREMENT ...]
+             [--size N] [--only milena|oracle] [MEASUREMENT ...]
 
 A figure of CPU time for some work is that of the cheapest round. Rounds end after three in a row that are not 10 % cheaper than
 those before, because a JVM compiles its bytecode for a long time. Both brokers are measured in this way. If 20 rounds are not
@@ -125,6 +125,12 @@ bus-rules         a worker's CPU time and the bytes that it reads for a routed e
 bus-delivery      the time from publishing to a webhook, at 1,000 events a second
 bus-isolation     the same for 99 webhooks, while another is well, down or slow
 bus-idle          memory and CPU for 1,000 idle webhooks
+interfaces  CPU time of the commands, the HTTP APIs, the console and connectors with and without a schema, for 10,000 rows of
+            real data (--size N) and for ten times as many, beside DuckDB and PostgreSQL's COPY; and of jobs that could grow
+            faster than their size. The cheapest of three rounds (--rounds N), in a table of its own
+            (harness/costs/growth/interfaces.py). The name of a row, such as interfaces-sql-insert, selects it, and the start
+            of a name, such as interfaces-sql, selects all rows that have it
+avro-java   the same for a source and a sink with Avro, beside a warm Java worker with Debezium and Apicurio's converter
 """
 
 import argparse
@@ -171,7 +177,7 @@ from harness.costs.connect import (
 )
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, tls_floor
-from harness.costs.growth import slopes
+from harness.costs.growth import interfaces, slopes
 from harness.costs.replicated import chart_costs, comparison, link_costs
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.jms import costs as jms_costs
@@ -201,6 +207,8 @@ MEASUREMENTS = [
         "connect",
         "streams",
         "bus",
+        "interfaces",
+        "avro-java",
     ),
 ]
 BUS = ["bus-matching", *bus_costs.PARTS]
@@ -683,13 +691,16 @@ def main():
     parser.add_argument("--rows", type=int, default=postgres_costs.ROWS)
     for amount, default in streams_costs.Amounts()._asdict().items():
         parser.add_argument(f"--{amount.replace('_', '-')}", type=int, default=default)
+    parser.add_argument("--size", type=int, default=interfaces.SIZE)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *comparison.PARTS]
-    parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(known)}")
+    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *comparison.PARTS, *interfaces.NAMES]
+    parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(dict.fromkeys(known))}")
     options = parser.parse_args()
     if unknown := set(options.measurements) - set(known):
         parser.error(f"no such measurement: {', '.join(unknown)}")
+    if options.size < interfaces.SIZE_MIN:
+        parser.error(f"--size must be at least {interfaces.SIZE_MIN}")
     failovers.kills = options.kills
     names = [options.only] if options.only else ["milena", "oracle"]
     # As Kafka's own scripts start it.
@@ -698,7 +709,7 @@ def main():
     asked = options.measurements or MEASUREMENTS
     if parts := [part for part in comparison.PARTS if part in asked or "replicated" in asked]:
         columns(comparison.measured(names, parts, options.megabytes, options.rounds, options.warm_seconds))
-    for measurement in (name for name in asked if name not in ["replicated", *parts]):
+    for measurement in (name for name in asked if name not in ["replicated", *parts, *interfaces.NAMES]):
         if measurement == "connect" or measurement in CONNECT:
             connect(names, CONNECT if measurement == "connect" else [measurement], options.rows)
             continue
@@ -725,8 +736,11 @@ def main():
                 rows.setdefault(title, (unit, {}))[1][name] = figure
     if rows:
         table(rows, names)
+    failed = interfaces.report(interfaces.chosen(asked, names), options.size, options.rounds)
     for line in rounds.unsteady:
         print(f"\n{line}")
+    if failed:
+        sys.exit(f"not measured: {', '.join(failed)}")
 
 
 if __name__ == "__main__":

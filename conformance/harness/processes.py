@@ -1,9 +1,11 @@
 """Processes that the harness starts: bounded waits, ended by id, nothing left behind."""
 
 import atexit
+import contextlib
 import fcntl
 import functools
 import os
+import pathlib
 import random
 import signal
 import socket
@@ -137,6 +139,23 @@ def cpu_spent(pid, work):
     before = cpu_seconds(pid)
     work()
     return cpu_seconds(pid) - before
+
+
+def family_cpu_seconds(pid: int) -> float:
+    """The CPU time of a process with one thread and of its children. That of ended children has only hundredths of a second."""
+
+    def of_ended() -> float:
+        fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+        return sum(map(int, fields[13:15])) / os.sysconf("SC_CLK_TCK")
+
+    children = lambda: pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+    while True:
+        listed = children()
+        # A child that ends meanwhile would count twice, or not at all.
+        with contextlib.suppress(OSError):
+            seconds = cpu_seconds(pid) + of_ended() + sum(cpu_seconds(int(child)) for child in listed)
+            if children() == listed:
+                return seconds
 
 
 def resident_megabytes(pid: int, field: str = "VmRSS") -> float:

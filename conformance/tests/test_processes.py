@@ -1,9 +1,11 @@
-"""A suite that is stopped leaves no process behind."""
+"""A suite that is stopped leaves no process behind, and the CPU time of a server includes its children."""
 
 import pathlib
 import subprocess
 import sys
 import unittest
+
+from harness import processes
 
 SUITE = """
 import threading
@@ -22,6 +24,30 @@ with ThreadPoolExecutor(1) as pool:
     submitted.set()
     processes.wait_until(starts[-1].done, 120, "the cluster")
 """
+FAMILY = """
+import os, sys, time
+
+if os.fork() == 0:
+    while time.process_time() < 0.1:
+        pass
+    print(flush=True)
+    sys.stdin.readline()
+    os._exit(0)
+os.wait()
+print(flush=True)
+sys.stdin.readline()
+"""
+
+
+class Family(unittest.TestCase):
+    def test_the_time_of_a_child_counts_before_and_after_its_end(self) -> None:
+        with subprocess.Popen([sys.executable, "-c", FAMILY], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as parent:
+            for _ in ("running", "ended"):
+                parent.stdout.readline()
+                of_child = processes.family_cpu_seconds(parent.pid) - processes.cpu_seconds(parent.pid)
+                # User and system time are each rounded down to hundredths.
+                self.assertGreater(of_child, 0.07)
+                print(file=parent.stdin, flush=True)
 
 
 class Stopping(unittest.TestCase):

@@ -58,6 +58,12 @@ class Postgres:
         output = processes.run([self.programs / "psql", *options], statements.encode(), 600, self.environment)
         return output.decode().splitlines()
 
+    def cpu_seconds(self) -> float:
+        """The CPU time of all processes of the running server, also of those that have ended."""
+        if self.process is None:
+            raise ProcessLookupError("PostgreSQL is not running")
+        return processes.family_cpu_seconds(self.process.pid)
+
     def start(self) -> None:
         """Starts the server, and returns when it accepts connections."""
         self.process = self.spawn("postgres", *(f"--{key}={value}" for key, value in self.settings.items()))

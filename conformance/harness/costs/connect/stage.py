@@ -3,7 +3,7 @@
 import contextlib
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from harness import processes
@@ -16,6 +16,7 @@ from harness.services.apicurio import compiler_seconds
 JSON = "org.apache.kafka.connect.json.JsonConverter"
 # The bound of a wait for a large amount.
 SECONDS = 1800
+OVERRIDES = {"group.initial.rebalance.delay.ms": 0}
 
 
 class Ours(workers.MilenaWorker):
@@ -78,18 +79,24 @@ class Stage(NamedTuple):
 
 @contextlib.contextmanager
 def started(kind: type[workers.Worker], project: str = "") -> Iterator[Stage]:
-    """A healthy worker that writes JSON without schemas, at least once. Its clients have their defaults.
+    """A healthy worker at a new node.
 
     With `project`, Java's worker has only the plug-in of that project in `kafka/`.
     """
-    with brokers.Milena(overrides={"group.initial.rebalance.delay.ms": 0}) as node:
-        lines = [f"bootstrap.servers={node.bootstrap}", "group.id=measured"]
-        for side in ("key", "value"):
-            lines += [f"{side}.converter={JSON}", f"{side}.converter.schemas.enable=false"]
-        for topic in ("config", "offset", "status"):
-            lines += [f"{topic}.storage.topic={topic}", f"{topic}.storage.replication.factor=1"]
+    with brokers.Milena(overrides=OVERRIDES) as node:
+        more = []
         if kind is Java:
             # The default also scans all classes, which makes the start slower.
-            lines += [f"plugin.path={plug_ins.of_project(project) if project else 'plugins'}", "plugin.discovery=service_load"]
-        with kind("\n".join(lines), node.scratch) as worker:
+            more = [f"plugin.path={plug_ins.of_project(project) if project else 'plugins'}", "plugin.discovery=service_load"]
+        with worker_at(node, kind, more) as worker:
             yield Stage(node, worker)
+
+
+def worker_at(node: brokers.Node, kind: type[workers.Worker], more: Sequence[str]) -> workers.Worker:
+    """A worker that writes JSON without schemas, at least once. Its clients have their defaults. `more` has lines of its file."""
+    lines = [f"bootstrap.servers={node.bootstrap}", "group.id=measured"]
+    for side in ("key", "value"):
+        lines += [f"{side}.converter={JSON}", f"{side}.converter.schemas.enable=false"]
+    for topic in ("config", "offset", "status"):
+        lines += [f"{topic}.storage.topic={topic}", f"{topic}.storage.replication.factor=1"]
+    return kind("\n".join([*lines, *more]), node.scratch)

@@ -2,10 +2,8 @@
 
 import urllib.parse
 
-from harness import processes
 from harness.checks import case, equal
-from harness.clients import maven
-from harness.connect import workers
+from harness.connect import plug_ins, workers
 from suites.connect.changes.postgres import columns, workload
 from suites.connect.parts import plain
 from suites.connect.sql import changes
@@ -15,14 +13,6 @@ KINDS = """bool int2 int4 int8 float4 float8 numeric numeric(10,2) money text va
 timestamp timestamp(3) timestamptz interval jsonb xml uuid inet int4range ltree mood"""
 # The columns whose types differ on purpose, as the page says.
 WIDER = {"postgres": {"c_numeric", "c_money"}, "mariadb": {"c_numeric", "c_money", "c_mood", "c_timestamptz"}}
-
-
-class PlugIn(maven.Project):
-    def make(self) -> None:
-        super().make()
-        (self.built / "plug-ins").mkdir()
-        for archive in self.built.glob("libraries/*.tar.gz"):
-            processes.run(["tar", "-xzf", archive, "-C", self.built / "plug-ins"], seconds=300)
 
 
 def play(site: Site) -> None:
@@ -77,9 +67,7 @@ def compare(database: Database, *tables: str) -> None:
 
 
 def java_worker(site: Site) -> workers.JavaWorker:
-    project = PlugIn("kafka/connect-sql")
-    project.build()
-    (site.node.scratch / "plugins").symlink_to(project.built / "plug-ins")
+    (site.node.scratch / "plugins").symlink_to(plug_ins.jdbc_sink())
     settings: dict[str, object] = {"group.id": "java", "plugin.path": "plugins", "plugin.discovery": "service_load"}
     settings |= {"offset.flush.interval.ms": 1000, **changes.SCHEMAS, **plain.topics("java")}
     return workers.JavaWorker(plain.properties(site.node, settings), site.node.scratch, {"TZ": "UTC"})
