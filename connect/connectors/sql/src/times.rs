@@ -41,27 +41,48 @@ pub(crate) fn read_time(text: &str) -> Option<Micros> {
 }
 
 pub(crate) fn date_text(moment: Micros) -> String {
-    dated(moment, "")
+    dated(moment, |_| ())
 }
 
 /// Without a zone; all sessions use UTC.
 pub(crate) fn moment_text(moment: Micros) -> String {
-    dated(moment, &format!(" {}", time_text(moment.rem_euclid(DAY))))
-}
-
-fn dated(moment: Micros, time: &str) -> String {
-    let Date { year, month, day } = Date::of_days(moment.div_euclid(DAY) as i64);
-    let (year, era) = if year > 0 { (year, "") } else { (1 - year, " BC") };
-    format!("{year:04}-{month:02}-{day:02}{time}{era}")
+    dated(moment, |text| push_time(text, " ", moment.rem_euclid(DAY)))
 }
 
 /// As in MySQL, a time can be negative, and longer than a day.
 pub(crate) fn time_text(time: Micros) -> String {
-    let (sign, seconds, fraction) =
-        (if time < 0 { "-" } else { "" }, time.abs() / SECOND, time.abs() % SECOND);
-    let text =
-        format!("{sign}{:02}:{:02}:{:02}.{fraction:06}", seconds / 3600, seconds / 60 % 60, seconds % 60);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    let mut text = String::with_capacity(16);
+    push_time(&mut text, if time < 0 { "-" } else { "" }, time.abs());
+    text
+}
+
+fn dated(moment: Micros, add_time: impl FnOnce(&mut String)) -> String {
+    let Date { year, month, day } = Date::of_days(moment.div_euclid(DAY) as i64);
+    let (year, era) = if year > 0 { (year, "") } else { (1 - year, " BC") };
+    let mut text = String::with_capacity(32);
+    push_numbers(&mut text, &[("", year, 4), ("-", month, 2), ("-", day, 2)]);
+    add_time(&mut text);
+    text + era
+}
+
+fn push_time(text: &mut String, prefix: &str, time: Micros) {
+    let (seconds, fraction) = ((time / SECOND) as i64, (time % SECOND) as i64);
+    push_numbers(text, &[(prefix, seconds / 3600, 2), (":", seconds / 60 % 60, 2), (":", seconds % 60, 2)]);
+    if fraction > 0 {
+        push_numbers(text, &[(".", fraction, 6)]);
+        text.truncate(text.trim_end_matches('0').len());
+    }
+}
+
+/// Each number follows its prefix, and is padded with zeros to its width. This runs for each record, where `format!` is too slow.
+fn push_numbers(text: &mut String, numbers: &[(&str, i64, usize)]) {
+    let mut buffer = itoa::Buffer::new();
+    for &(prefix, number, width) in numbers {
+        let digits = buffer.format(number);
+        text.push_str(prefix);
+        text.extend(std::iter::repeat_n('0', width.saturating_sub(digits.len())));
+        text.push_str(digits);
+    }
 }
 
 #[derive(Clone, PartialEq)]
@@ -126,6 +147,12 @@ mod tests {
         ] {
             assert_eq!(read_moment(text).map(moment_text).as_deref(), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn a_time_has_no_zeros_at_the_end_of_its_fraction() {
+        let times = [0, 10 * SECOND, 1, -SECOND / 20, 5 * DAY].map(time_text);
+        assert_eq!(times, ["00:00:00", "00:00:10", "00:00:00.000001", "-00:00:00.05", "120:00:00"]);
     }
 
     #[test]
