@@ -116,6 +116,16 @@ impl Connection {
         self.send(|out| frontend::CopyData::new(data).map(|message| message.write(out))).await
     }
 
+    /// Sends all data of a `COPY FROM STDIN` in one message, and ends the copy. The server reads a whole message before it writes a row.
+    pub async fn finish_copy(&mut self, data: &[u8]) -> Result<(), Fault> {
+        self.send(|out| {
+            frontend::CopyData::new(data)?.write(out);
+            frontend::copy_done(out);
+            Ok(())
+        })
+        .await
+    }
+
     /// Waits until the server has ended the session, and so has released its slots.
     pub async fn close(mut self) {
         let closing = within(self.query_time, async {

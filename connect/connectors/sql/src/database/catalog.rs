@@ -19,6 +19,19 @@ pub(crate) struct Declared {
     pub(crate) is_identity: bool,
     /// Whether `type_name` is the base of a domain.
     pub(crate) has_domain: bool,
+    /// Whether PostgreSQL reads a value for this column in the same way as an item of an array, between commas. It has no arrays of
+    /// arrays, and it reads `1` as a day for an `interval day`, but as a second in an array.
+    pub(crate) fits_array: bool,
+}
+
+/// What a table or a view of PostgreSQL allows for many rows.
+pub(crate) struct Relation {
+    /// The quoted type of its rows. It has the table's schema if another type, such as `date`, hides it.
+    pub(crate) row_type: String,
+    /// Whether `COPY` does what `INSERT` does. It ignores rules, and rejects row-level security and most views.
+    pub(crate) can_copy: bool,
+    /// Whether no trigger, foreign key, rule or policy can notice the order in which rows are deleted, not even in a partition.
+    pub(crate) is_bare: bool,
 }
 
 /// What tells a table from a former one with its name.
@@ -40,7 +53,8 @@ impl Session {
                 "SELECT attname, regexp_replace(format_type(coalesce(nullif(typbasetype, 0), atttypid), greatest(typtypmod, atttypmod)),
                     '^money(?=$|[[])', 'money(19,' || scale(0::money::numeric) || ')'), attnotnull,
                     attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%', attgenerated <> '',
-                    attidentity = 'a', typbasetype <> 0
+                    attidentity = 'a', typbasetype <> 0,
+                    typarray <> 0 AND typcategory <> 'A' AND typdelim = ',' AND (typcategory <> 'T' OR atttypmod < 0)
                 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
                     LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
                 WHERE attrelid = to_regclass({}) AND attnum > 0 ORDER BY attnum",
@@ -58,8 +72,8 @@ impl Session {
                 (SELECT *, pk AND type LIKE 'integer' AND max(pk) OVER () = 1 AS is_rowid FROM pragma_table_xinfo({table}))"
             ),
         };
-        let column = |[name, type_name, flags @ ..]: [String; 7]| {
-            let [is_required, is_serial, is_computed, is_identity, has_domain] =
+        let column = |[name, type_name, flags @ ..]: [String; 8]| {
+            let [is_required, is_serial, is_computed, is_identity, has_domain, fits_array] =
                 flags.map(|flag| flag == "t" || flag == "1");
             Declared {
                 name,
@@ -70,9 +84,28 @@ impl Session {
                 is_computed,
                 is_identity,
                 has_domain,
+                fits_array,
             }
         };
         Ok(self.query(&query).await?.into_iter().map(column).collect())
+    }
+
+    /// `None` for a missing table, and in other databases than PostgreSQL.
+    pub(crate) async fn relation(&mut self, path: &[String]) -> Result<Option<Relation>, Error> {
+        if self.dialect != Dialect::Postgres {
+            return Ok(None);
+        }
+        let query = format!(
+            "SELECT format_type(reltype, NULL), relkind IN ('r', 'p') AND NOT (relhasrules OR relrowsecurity),
+                relhastriggers OR relhassubclass
+            FROM pg_class WHERE oid = to_regclass({})",
+            self.dialect.text(&self.dialect.path(path))
+        );
+        Ok(self.query(&query).await?.pop().map(|[row_type, can_copy, may_trigger]| Relation {
+            row_type,
+            can_copy: can_copy == "t",
+            is_bare: can_copy == "t" && may_trigger == "f",
+        }))
     }
 
     /// `None` for a view, a missing table and an empty path. The path has its schema, except in SQLite.

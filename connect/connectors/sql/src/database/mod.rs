@@ -9,9 +9,10 @@ mod sqlite;
 use std::time::Duration;
 
 pub(crate) use answers::{Access, CellType, Error, Row, Shape};
-pub(crate) use catalog::Declared;
+pub(crate) use catalog::{Declared, Relation};
 use connect_model::settings::Problems;
 use connector::{Directories, Fault};
+pub(crate) use postgres::CopyIn;
 use tokio::time::{Instant, timeout};
 
 use crate::dialect::Dialect;
@@ -31,6 +32,22 @@ pub(crate) struct Session {
     used_at: Instant,
     /// Some services refuse the functions for the write-ahead log of PostgreSQL.
     tells_timeline: bool,
+}
+
+/// What is committed together.
+#[derive(Default)]
+pub(crate) struct Transaction {
+    /// Only for PostgreSQL, which waits for its rows within the transaction. It runs first, so that a worker that hangs before it
+    /// has sent them locks no row, and delays only changes of the table's definition.
+    pub(crate) copy: Option<CopyIn>,
+    /// Each has its semicolon.
+    pub(crate) statements: String,
+}
+
+impl Transaction {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.copy.is_none() && self.statements.is_empty()
+    }
 }
 
 enum Options {
@@ -102,13 +119,29 @@ impl Session {
         io::Blocking::Threads.run(move || Self::new(url, access, &directories)).await
     }
 
-    /// Runs statements, each with its semicolon, as one transaction. A server gets them in one message with the commit, so it
-    /// holds no locks for a worker that hangs. After a temporary fault, the transaction may have been committed.
-    /// Returns how many statements were updates that found no row.
+    /// As [`Self::commit`], for statements alone.
     pub(crate) async fn transact(&mut self, statements: &str) -> Result<u64, Error> {
+        self.commit(&Transaction { copy: None, statements: statements.into() }).await
+    }
+
+    /// Runs a transaction. A server gets the statements in one message with the commit, so they hold no locks for a worker that
+    /// hangs. After a temporary fault, the transaction may have been committed.
+    /// Returns how many statements were updates that found no row.
+    pub(crate) async fn commit(
+        &mut self,
+        Transaction { copy, statements }: &Transaction,
+    ) -> Result<u64, Error> {
         self.connect().await?;
         let (began, statements) = (Instant::now(), with_deadline(statements, self.answer_time, self.dialect));
-        match call!(self.transact(&statements)) {
+        let answer = within(self.answer_time, async {
+            match self.link.as_mut().expect("the session is connected") {
+                Link::Postgres(link) => link.transact(copy.as_ref(), &statements).await,
+                Link::MySql(link) => link.transact(&statements).await,
+                Link::Sqlite(link) => link.transact(&statements).await,
+            }
+        })
+        .await;
+        match self.settle(answer) {
             Err(_) if began.elapsed() >= self.answer_time => {
                 let cause =
                     format!("a transaction takes longer than the socketTimeout of {:?}", self.answer_time);

@@ -8,7 +8,7 @@ use connector::{Directories, Fault};
 use postgres_connection::{Connection, Login, Purpose, Reader, Server, TlsOptions, literal, malformed};
 
 use super::answers::{CellType, Error, Row, Shape};
-use crate::dialect::OTHER_IDENTITY;
+use crate::dialect::{Dialect, OTHER_IDENTITY};
 use crate::url::{Url, problem};
 
 const HARMLESS: &str =
@@ -70,6 +70,16 @@ impl Options {
     }
 }
 
+/// Rows for `COPY`.
+pub(crate) struct CopyIn {
+    /// Quoted.
+    pub(crate) table: String,
+    /// A list of quoted names.
+    pub(crate) columns: String,
+    /// In the text format.
+    pub(crate) rows: String,
+}
+
 pub(super) struct Link {
     connection: Connection,
     search_path: Option<String>,
@@ -85,9 +95,8 @@ impl Link {
     }
 
     /// The statements of one message are a transaction.
-    pub(super) async fn transact(&mut self, statements: &str) -> Result<u64, Error> {
-        self.start(statements).await?;
-        match self.count_idle_updates().await {
+    pub(super) async fn transact(&mut self, copy: Option<&CopyIn>, statements: &str) -> Result<u64, Error> {
+        match self.run(copy, statements).await {
             // Types such as ltree and hstore report bad values as errors of syntax, or as internal errors.
             Err(Error::Fault(fault)) if fault.has_code("42601") => {
                 self.connection.next_of(b'Z').await?;
@@ -126,7 +135,22 @@ impl Link {
         Ok(Some(Reader(&row).list(|cells| Some(cells.cell()?.map(Vec::from))).ok_or_else(malformed)?))
     }
 
-    async fn count_idle_updates(&mut self) -> Result<u64, Error> {
+    /// Returns how many updates found no row.
+    async fn run(&mut self, copy: Option<&CopyIn>, statements: &str) -> Result<u64, Error> {
+        if let Some(CopyIn { table, columns, rows }) = copy {
+            // A rule can be newer than the caller's knowledge of the table. The division then fails, under the lock of the copy.
+            self.start(&format!(
+                "COPY {table} ({columns}) FROM STDIN;\
+                 SELECT 1 / (NOT relhasrules)::int FROM pg_class WHERE oid = {}::regclass;{statements}",
+                Dialect::Postgres.text(table)
+            ))
+            .await?;
+            // A pooler expects data only after this response.
+            self.next_of(b'G').await?.ok_or_else(malformed)?;
+            self.connection.finish_copy(rows.as_bytes()).await?;
+        } else {
+            self.start(statements).await?;
+        }
         let mut count = 0;
         while let Some(summary) = self.next_of(b'C').await? {
             if summary.starts_with(b"UPDATE 0") {

@@ -53,7 +53,7 @@ pub(super) fn addition(table: &str, name: &str, member: &Member<'_>, rules: &Rul
 
 fn default(Member { schema, .. }: &Member<'_>, type_name: &str, rules: &Rules) -> Option<String> {
     let value = Some(schema.default_value()).filter(|value| !value.is_null())?;
-    let literal = literal(schema, value, &Slot::of(type_name, rules.url.dialect), &rules.url)?;
+    let literal = literal(schema, value, &Slot::of(type_name, rules.url.dialect), &rules.url)?.to_string();
     if rules.is_debezium && STAND_INS.contains(&literal.as_str()) {
         return None;
     }

@@ -55,7 +55,7 @@ impl Capacity {
         }
     }
 
-    /// What the column does to a member whose literal is `text`.
+    /// What the column does to a member whose literal has this `text`.
     pub(super) fn loss(self, member: &Member<'_>, text: &str, url: &Url) -> Loss {
         let Member { schema, value, .. } = member;
         let kind = schema.items().map_or(schema.kind(), Schema::kind);
@@ -67,8 +67,10 @@ impl Capacity {
         let is_kept = match self {
             Self::Any => true,
             Self::Day if matches!(**value, Value::Date(_)) || meaning(schema) == "Date" => true,
-            Self::Day => literal(schema, value, &Slot::Timestamp, url)
-                .is_none_or(|it| !it.contains(':') || it.contains("00:00:00") && fraction(&it).is_empty()),
+            Self::Day => literal(schema, value, &Slot::Timestamp, url).is_none_or(|it| {
+                let it = it.text();
+                !it.contains(':') || it.contains("00:00:00") && fraction(it).is_empty()
+            }),
             // The literal has only microseconds of a text with a logical type.
             Self::Fraction(digits) => {
                 items(value.as_str().unwrap_or(text)).all(|it| fraction(it).len() <= digits)
@@ -178,9 +180,9 @@ mod tests {
             let schema =
                 Schema::from(if let Value::Float64(_) = value { Type::Float64 } else { Type::Bytes });
             let text = literal(&schema, &value, &Slot::of(column, url.dialect), &url).unwrap();
-            let member = Member { name: "", schema, value: Cow::Owned(value) };
+            let member = Member { name: "", schema: Cow::Owned(schema), value: Cow::Owned(value) };
             assert_eq!(
-                Capacity::of(column, url.dialect).loss(&member, &text, &url),
+                Capacity::of(column, url.dialect).loss(&member, text.text(), &url),
                 expected,
                 "{text} as {column}"
             );

@@ -1,12 +1,13 @@
 //! What a record does to which table. An error is the reason why the record is bad.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use connect_model::{Data, Schema, Type, Value};
 use connector::SinkRecord;
 
 use super::rules::{KeyMode, Rules, Verb};
-use crate::dialect::Dialect;
+use super::table_name::LastTable;
 
 const NO_SCHEMA: &str =
     "use the converter for Avro, Protobuf or JSON Schema, or JSON with schemas.enable=true";
@@ -20,7 +21,7 @@ pub(super) enum Effect<'a> {
 }
 
 pub(super) struct Change<'a> {
-    pub(super) table: Vec<String>,
+    pub(super) table: Arc<[String]>,
     pub(super) verb: Verb,
     /// Those of the key come first.
     pub(super) members: Vec<Member<'a>>,
@@ -30,7 +31,7 @@ pub(super) struct Change<'a> {
 /// The value for a column.
 pub(super) struct Member<'a> {
     pub(super) name: &'a str,
-    pub(super) schema: Schema,
+    pub(super) schema: Cow<'a, Schema>,
     pub(super) value: Cow<'a, Value>,
 }
 
@@ -39,11 +40,15 @@ pub(super) struct Member<'a> {
 struct Struct<'a>(&'a Schema, &'a [Value]);
 
 impl<'a> Change<'a> {
-    pub(super) fn of(sunk: &'a SinkRecord, rules: &'a Rules) -> Result<Effect<'a>, String> {
+    pub(super) fn of(
+        sunk: &'a SinkRecord,
+        rules: &'a Rules,
+        last_table: &mut LastTable,
+    ) -> Result<Effect<'a>, String> {
         let (topic, data) = (sunk.record.topic.as_str(), &sunk.record.value);
         let whole = Struct::of(data);
         let envelope = whole.filter(|it| rules.is_debezium && it.is_envelope());
-        let table = || table_of(topic, |field| envelope?.part("source")?.text(field), rules);
+        let mut table = || last_table.get(topic, |field| envelope?.part("source")?.text(field), rules);
         let (verb, row) = match (envelope, whole) {
             (Some(envelope), _) => match envelope.text("op") {
                 Some("c" | "r" | "u") => {
@@ -112,12 +117,15 @@ fn key<'a>(
     rules: &'a Rules,
 ) -> Result<Vec<Member<'a>>, String> {
     let names = &rules.key_fields;
-    let named = |name: &'a str, data: &Data| {
-        let schema = data.schema.clone().or(data.value.kind().map(Schema::from))?;
-        Some(Member { name, schema, value: Cow::Owned(data.value.clone()) })
+    let named = |name: &'a str, data: &'a Data| {
+        let schema = data.schema.as_ref().map(Cow::Borrowed);
+        let schema = schema.or_else(|| Some(Cow::Owned(data.value.kind()?.into())))?;
+        Some(Member { name, schema, value: Cow::Borrowed(&data.value) })
     };
-    let mut members: Vec<_> = match (rules.key_mode, Struct::of(&record.key), &names[..]) {
-        (KeyMode::None, ..) => return Ok(Vec::new()),
+    // The caller appends the fields of the row.
+    let mut members = Vec::with_capacity(names.len() + row.map_or(0, |row| row.1.len()));
+    match (rules.key_mode, Struct::of(&record.key), &names[..]) {
+        (KeyMode::None, ..) => return Ok(members),
         (KeyMode::Kafka, ..) => {
             // A transform can give two topics the same name, and their records would then replace each other.
             let place = [
@@ -125,15 +133,15 @@ fn key<'a>(
                 origin.partition.partition.0.into(),
                 origin.offset.0.into(),
             ];
-            names
-                .iter()
-                .zip(place)
-                .filter_map(|(name, value)| named(name, &Data::schemaless(value)))
-                .collect()
+            members.extend(names.iter().zip(place).filter_map(|(name, value)| {
+                Some(Member { name, schema: Cow::Owned(value.kind()?.into()), value: Cow::Owned(value) })
+            }));
         }
-        (KeyMode::Value, ..) => row.into_iter().flat_map(|row| row.members(rules)).collect(),
-        (KeyMode::Headers, ..) => record.headers.iter().filter_map(|it| named(&it.name, &it.data)).collect(),
-        (KeyMode::Key, Some(key), _) => key.members(rules).collect(),
+        (KeyMode::Value, ..) => members.extend(row.into_iter().flat_map(|row| row.members(rules))),
+        (KeyMode::Headers, ..) => {
+            members.extend(record.headers.iter().filter_map(|it| named(&it.name, &it.data)))
+        }
+        (KeyMode::Key, Some(key), _) => members.extend(key.members(rules)),
         _ if record.key.value.is_null() => {
             let mode = if rules.is_debezium { "primary.key.mode" } else { "pk.mode" };
             return Err(format!(
@@ -143,18 +151,19 @@ fn key<'a>(
         _ if record.key.value.kind() == Some(Type::Map) => {
             return Err(format!("the key must not be a map; {NO_SCHEMA}"));
         }
-        (KeyMode::Key, None, [name]) => named(name, &record.key).into_iter().collect(),
+        (KeyMode::Key, None, [name]) => members.extend(named(name, &record.key)),
         (KeyMode::Key, None, _) => {
             return Err("a key that is not a struct needs one name in pk.fields or primary.key.fields".into());
         }
-    };
+    }
     if !names.is_empty() {
-        let take = |name: &String| {
-            let at = members.iter().rposition(|it| it.name == name);
-            at.map(|at| members.remove(at))
-                .ok_or_else(|| format!("the field {name} of the primary key is missing"))
-        };
-        members = names.iter().map(take).collect::<Result<_, _>>()?;
+        for (at, name) in names.iter().enumerate() {
+            let distance = members[at..].iter().rposition(|it| it.name == name);
+            let distance =
+                distance.ok_or_else(|| format!("the field {name} of the primary key is missing"))?;
+            members[at..=at + distance].rotate_right(1);
+        }
+        members.truncate(names.len());
     } else if rules.is_debezium {
         let count = members.len();
         members.retain(|it| rules.writes(&record.topic, it.name));
@@ -170,55 +179,6 @@ fn key<'a>(
         None if members.is_empty() => Err("the primary key has no field".into()),
         None => Ok(members),
     }
-}
-
-/// `source` gives the fields of the struct `source` of a change.
-pub(super) fn table_of<'a>(
-    topic: &str,
-    source: impl Fn(&str) -> Option<&'a str>,
-    rules: &Rules,
-) -> Result<Vec<String>, String> {
-    // It divides the parts, so that a dot in the content of a record stays text. No name can contain it.
-    const DIVIDER: &str = "\0";
-    let (dialect, mapped) = (rules.url.dialect, rules.tables_by_topic.get(topic));
-    let dot = dialect.pick([DIVIDER, DIVIDER, "."]);
-    let (mut name, mut rest) = (String::new(), mapped.unwrap_or(&rules.table_format).as_str());
-    let fixed = |text: &str| text.replace(['"', '`'], "").replace('.', dot);
-    while let Some((before, (variable, after))) =
-        rest.split_once("${").and_then(|(before, it)| Some((before, it.split_once('}')?)))
-    {
-        name += &fixed(before);
-        match variable.strip_prefix("source.") {
-            Some(field) => {
-                let text = source(field).filter(|text| !text.contains(DIVIDER));
-                name +=
-                    text.ok_or_else(|| format!("the record is not a change with a name in {variable}"))?;
-            }
-            None => {
-                name += &topic.replace(DIVIDER, "_").replace('.', if rules.is_debezium { "_" } else { dot })
-            }
-        }
-        rest = after;
-    }
-    name += &fixed(rest);
-    if rules.normalizes_names && mapped.is_none() {
-        name = name.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
-    }
-    if !rules.keeps_case && dialect == Dialect::Postgres {
-        name.make_ascii_lowercase();
-    }
-    let path = Vec::from_iter(name.split(DIVIDER).map(String::from));
-    let offsets = rules.offsets_table.as_ref().and_then(|path| path.last());
-    let is_reserved =
-        offsets.zip(path.last()).is_some_and(|(offsets, own)| offsets.eq_ignore_ascii_case(own));
-    if is_reserved || path.len() > dialect.pick([3, 2, 1]) || !path.iter().all(|part| dialect.allows(part)) {
-        return Err(format!(
-            "a table cannot have the name {:.300}; set another with {}",
-            dialect.path(&path),
-            rules.table_format_key()
-        ));
-    }
-    Ok(path)
 }
 
 impl<'a> Struct<'a> {
@@ -250,7 +210,7 @@ impl<'a> Struct<'a> {
     fn members(self, rules: &'a Rules) -> impl Iterator<Item = Member<'a>> {
         self.0.fields().iter().zip(self.1).map(|(field, value)| Member {
             name: field.name(),
-            schema: field.schema().clone(),
+            schema: Cow::Borrowed(field.schema()),
             value: Cow::Borrowed(rules.nulls.resolve(field.schema(), value)),
         })
     }

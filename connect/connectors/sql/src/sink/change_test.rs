@@ -6,6 +6,7 @@ use types::{Offset, TopicPartition};
 
 use super::change::{Change, Effect};
 use super::rules::Rules;
+use super::table_name::LastTable;
 use crate::dialect::join;
 
 fn numbers(names: &[&str]) -> Data {
@@ -41,12 +42,14 @@ fn the_settings_choose_table_key_and_fields() {
     ] {
         let settings =
             crate::settings(&super::DEBEZIUM, &format!("connection.url=jdbc:postgresql:db {more}"));
-        let found = Change::of(&record, &Rules::debezium(&settings).unwrap()).map(|effect| {
-            let Effect::Change(change) = effect else { panic!("{more} skips the record") };
-            let names = join(change.members.iter().map(|member| member.name), "");
-            let (key, others) = names.split_at(change.key_count);
-            format!("{} {key} {others}", change.table.join("/"))
-        });
+        let found = Change::of(&record, &Rules::debezium(&settings).unwrap(), &mut LastTable::default()).map(
+            |effect| {
+                let Effect::Change(change) = effect else { panic!("{more} skips the record") };
+                let names = join(change.members.iter().map(|member| member.name), "");
+                let (key, others) = names.split_at(change.key_count);
+                format!("{} {key} {others}", change.table.join("/"))
+            },
+        );
         assert_eq!(found.unwrap_or_else(|why| why).split(';').next(), Some(expected), "{more}");
     }
 }

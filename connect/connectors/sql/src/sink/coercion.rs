@@ -122,7 +122,7 @@ mod tests {
                     let slot = Slot::of(&column.to_lowercase(), url.dialect);
                     let text = literal(&Type::String.into(), &value, &slot, &url).unwrap();
                     assert_eq!(
-                        Coercion::of(column, url.dialect).changes(&value, &text),
+                        Coercion::of(column, url.dialect).changes(&value, text.text()),
                         expected,
                         "{text} as {column}"
                     );

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use connector::Fault;
 use types::TopicPartition;
 
-use super::change::table_of;
 use super::rules::Rules;
+use super::table_name::table_of;
 use crate::dialect::Dialect;
 
 #[derive(Default)]

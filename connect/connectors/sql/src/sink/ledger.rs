@@ -12,7 +12,7 @@ use connector::{Alterations, Fault, Feedback, Lookup, Origin};
 use types::{Offset, TopicPartition, Uuid};
 
 use super::rules::Rules;
-use crate::database::{Error, Session};
+use crate::database::{Error, Session, Transaction};
 use crate::dialect::Dialect;
 
 const KEY: &str = "connector, topic, topic_id, topic_partition";
@@ -99,19 +99,19 @@ impl Ledger {
         check_order(origin, Offset(entry.offset))
     }
 
-    /// Runs `statements`, and stores `ends` with them. Returns the count of [`Session::transact`], or `None` if the table had
+    /// Runs `transaction`, and stores `ends` with it. Returns the count of [`Session::commit`], or `None` if the table had
     /// other offsets: then nothing is written, and `feedback` has the seeks.
     pub(super) async fn commit(
         &mut self,
         session: &mut Session,
-        statements: &str,
+        mut transaction: Transaction,
         ends: &Ends<'_>,
         feedback: &mut Feedback,
     ) -> Result<Option<u64>, Error> {
         let (table, mut script, mut moved) = (&self.table, String::new(), Vec::new());
         for (&partition, &(Offset(next), last)) in ends {
             let Some(&entry) =
-                self.entries.get(partition).filter(|it| it.offset < next || !statements.is_empty())
+                self.entries.get(partition).filter(|it| it.offset < next || !transaction.is_empty())
             else {
                 continue;
             };
@@ -127,8 +127,8 @@ impl Ledger {
             script += &self.upsert(partition, entry, &changes);
             moved.push((partition.clone(), entry));
         }
-        script += statements;
-        let outcome = if script.is_empty() { Ok(0) } else { session.transact(&script).await };
+        transaction.statements.insert_str(0, &script);
+        let outcome = if transaction.is_empty() { Ok(0) } else { session.commit(&transaction).await };
         if matches!(outcome, Err(Error::Data(_))) && self.catch_up(session, feedback).await? {
             return Ok(None);
         }

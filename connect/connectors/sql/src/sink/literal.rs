@@ -1,10 +1,10 @@
 //! A value as a literal for the type of its column. The database converts the literal, and refuses one that does not fit.
 
-use std::borrow::Cow;
+use std::fmt;
 
 use connect_model::converters::JsonFormat;
 use connect_model::java::float_text;
-use connect_model::{Decimal, Map, Schema, Value};
+use connect_model::{Decimal, Map, Schema, Text, Value};
 
 use super::column_types::{Slot, meaning};
 use super::geometry;
@@ -22,6 +22,33 @@ const DERIVED: [&str; 2] = [
     r#"{"__debezium_unavailable_value":"__debezium_unavailable_value"}"#,
     "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
 ];
+
+/// A value for a column. It is displayed as SQL.
+#[derive(PartialEq)]
+pub(super) enum Literal {
+    Null,
+    Sql(Text),
+    /// What PostgreSQL reads as the type of the column. It has no quotes yet, because `COPY` and arrays have their own.
+    Input(Text),
+}
+
+impl Literal {
+    pub(super) fn text(&self) -> &str {
+        match self {
+            Self::Null => "NULL",
+            Self::Sql(text) | Self::Input(text) => text,
+        }
+    }
+}
+
+impl fmt::Display for Literal {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Null | Self::Sql(_) => out.write_str(self.text()),
+            Self::Input(text) => out.write_str(&Dialect::Postgres.text(text)),
+        }
+    }
+}
 
 /// Whether this is Debezium's placeholder for a large value that an update has not changed.
 pub(super) fn is_unavailable(value: &Value) -> bool {
@@ -43,86 +70,93 @@ pub(super) fn is_unavailable(value: &Value) -> bool {
 }
 
 /// `None` if the column cannot hold the value.
-pub(super) fn literal(schema: &Schema, value: &Value, slot: &Slot, url: &Url) -> Option<String> {
-    let dialect = url.dialect;
+pub(super) fn literal(schema: &Schema, value: &Value, slot: &Slot, url: &Url) -> Option<Literal> {
+    let (dialect, sql) = (url.dialect, |text: String| Literal::Sql(text.into()));
+    let bare = if dialect == Dialect::Postgres { Literal::Input } else { Literal::Sql };
+    if let (Some(number), Slot::Number | Slot::Integer) = (value.as_i64(), slot) {
+        return Some(bare(integer(number)));
+    }
+    let binary = |bytes: &[u8]| match dialect {
+        Dialect::Postgres => Literal::Input(bytea(bytes).into()),
+        Dialect::MySql | Dialect::Sqlite => sql(dialect.bytes(bytes)),
+    };
     match (value, meaning(schema), slot) {
-        (Value::Null, ..) => return Some("NULL".into()),
+        (Value::Null, ..) => return Some(Literal::Null),
         (Value::Bytes(bytes), "Bits", Slot::Number) if dialect == Dialect::MySql => {
-            return Some(format!("b'{}'", bits(bytes, 1)));
+            return Some(sql(format!("b'{}'", bits(bytes, 1))));
         }
         (Value::Bytes(bytes), meaning, _) if meaning != "Bits" || *slot == Slot::Binary => {
-            return Some(dialect.bytes(bytes));
+            return Some(binary(bytes));
         }
-        (Value::String(text), _, Slot::Binary) => return Some(dialect.bytes(text.as_bytes())),
+        (Value::String(text), _, Slot::Binary) => return Some(binary(text.as_bytes())),
         (Value::Struct(fields), "Point" | "Geometry" | "Geography", Slot::Other(name))
             if dialect == Dialect::MySql && name != "json" =>
         {
-            return geometry::for_mysql(fields);
+            return geometry::for_mysql(fields).map(sql);
         }
         _ => {}
     }
     let text = text(Some(schema), value, slot, url)?;
-    match (dialect, slot, &*text) {
-        (Dialect::Sqlite, Slot::Number, "Infinity" | "-Infinity") => Some(text.replace("Infinity", "9e999")),
+    Some(match (dialect, slot, &*text) {
+        (Dialect::Sqlite, Slot::Number, "Infinity" | "-Infinity") => sql(text.replace("Infinity", "9e999")),
         // MySQL would compare any other text as 0, and so delete the wrong row.
-        (Dialect::MySql | Dialect::Sqlite, Slot::Number, _) => {
-            Decimal::parse(&text).map(|_| text.into_owned())
-        }
+        (Dialect::MySql | Dialect::Sqlite, Slot::Number, _) => Decimal::parse(&text).map(|_| bare(text))?,
         (_, Slot::Integer, _) if text.contains('.') => {
-            Some(Decimal::parse(&text)?.with_scale(0)?.to_string())
+            bare(Decimal::parse(&text)?.with_scale(0)?.to_string().into())
         }
         // As a text of `money`, 12.34 is 1234 where lc_monetary has a decimal comma.
         (Dialect::Postgres, ..) if slot.is("money") && Decimal::parse(&text).is_some() => {
-            Some(dialect.text(&text) + "::numeric::money")
+            sql(dialect.text(&text) + "::numeric::money")
         }
         (Dialect::Postgres, Slot::Array(item), _)
             if item.is("money")
                 && text.split('"').skip(1).step_by(2).all(|it| Decimal::parse(it).is_some())
                 && value.as_str().is_none() =>
         {
-            Some(dialect.text(&text) + "::numeric[]::money[]")
+            sql(dialect.text(&text) + "::numeric[]::money[]")
         }
         // A column without a type keeps a text, which is never equal to a number.
         (Dialect::Sqlite, Slot::Other(_), _)
             if value.as_str().is_none() && Decimal::parse(&text).is_some() =>
         {
-            Some(text.into())
+            bare(text)
         }
-        _ => Some(dialect.text(&text)),
-    }
+        (Dialect::Postgres, ..) if !text.contains('\0') => bare(text),
+        _ => sql(dialect.text(&text)),
+    })
 }
 
-fn text<'a>(schema: Option<&Schema>, value: &'a Value, slot: &Slot, url: &Url) -> Option<Cow<'a, str>> {
+fn text(schema: Option<&Schema>, value: &Value, slot: &Slot, url: &Url) -> Option<Text> {
     let (meaning, items) = (schema.map_or("", meaning), schema.and_then(Schema::items));
     if let Some(text) = temporal(schema, meaning, value, slot, url) {
         return Some(text.into());
     }
-    Some(Cow::Owned(match (value, slot) {
+    Some(Text::from(match (value, slot) {
         (Value::String(json), _) if meaning == "Json" && slot.is("hstore") => {
             let Value::Map(map) = JsonFormat::default().read(None, json.as_bytes()).ok()? else {
                 return None;
             };
             hstore(&map, None, url)?
         }
-        (Value::String(text), _) => return Some(text.as_str().into()),
+        (Value::String(text), _) => return Some(text.clone()),
         (Value::Boolean(is_set), _) if *slot == Slot::Text || slot.is("json") || slot.is("jsonb") => {
-            is_set.to_string()
+            return Some(if *is_set { "true" } else { "false" }.into());
         }
-        (Value::Boolean(is_set), _) => u8::from(*is_set).to_string(),
+        (Value::Boolean(is_set), _) => return Some(integer((*is_set).into())),
         (Value::Int8(_) | Value::Int16(_) | Value::Int32(_) | Value::Int64(_), _) => {
-            value.as_i64()?.to_string()
+            return value.as_i64().map(integer);
         }
         // MySQL reads a double first, and the shortest text of the largest float is then out of range.
         (Value::Float32(number), _) if number.abs() == f32::MAX => float_text(f64::from(*number)).into(),
-        (Value::Float32(number), _) => float_text(*number).into(),
-        (Value::Float64(number), _) => float_text(*number).into(),
+        (Value::Float32(number), _) => return Some(float_text(*number)),
+        (Value::Float64(number), _) => return Some(float_text(*number)),
         (Value::Decimal(number), _) => plain(number),
-        (Value::Date(_) | Value::Time(_) | Value::Timestamp(_), _) => value.as_time_ms()?.to_string(),
+        (Value::Date(_) | Value::Time(_) | Value::Timestamp(_), _) => return value.as_time_ms().map(integer),
         (Value::Bytes(bytes), _) if meaning == "Bits" => {
             let length = schema?.parameter("length").and_then(|length| length.parse().ok());
             bits(bytes, length.filter(|_| !slot.is("varbit")).unwrap_or(1))
         }
-        (Value::Bytes(bytes), _) => format!("\\x{}", hex::encode(bytes)),
+        (Value::Bytes(bytes), _) => bytea(bytes),
         (Value::Array(values), Slot::Array(slot)) => {
             let values: Option<Vec<_>> = values.iter().map(|value| item(items, value, slot, url)).collect();
             format!("{{{}}}", values?.join(if slot.is("box") { ";" } else { "," }))
@@ -186,6 +220,14 @@ fn temporal(schema: Option<&Schema>, meaning: &str, value: &Value, slot: &Slot, 
     })
 }
 
+fn integer(number: i64) -> Text {
+    itoa::Buffer::new().format(number).into()
+}
+
+fn bytea(bytes: &[u8]) -> String {
+    format!("\\x{}", hex::encode(bytes))
+}
+
 /// Without an exponent, which would make MySQL round the number to a double.
 fn plain(number: &Decimal) -> String {
     let text = number.with_scale(number.scale().max(0)).as_ref().unwrap_or(number).to_string();
@@ -244,7 +286,8 @@ mod tests {
             ("", f64::NAN.into(), "double", None),
         ] {
             let schema = Schema::from(Type::Int64).named(format!("io.debezium.{meaning}"));
-            assert_eq!(literal(&schema, &value, &Slot::of(column, url.dialect), &url).as_deref(), expected);
+            let found = literal(&schema, &value, &Slot::of(column, url.dialect), &url);
+            assert_eq!(found.as_ref().map(Literal::text), expected);
         }
     }
 
@@ -255,7 +298,7 @@ mod tests {
         let schema = Schema::from(Type::Int64)
             .named("io.debezium.time.MicroTimestamp")
             .with_parameters([(Schema::TIME_TYPE, "timestamp-micros")]);
-        let text = |slot| literal(&schema, &Value::Int64(1), &slot, &url).unwrap();
+        let text = |slot| literal(&schema, &Value::Int64(1), &slot, &url).unwrap().to_string();
         assert_eq!(text(Slot::Instant), "'1970-01-01 00:00:00.000001'");
         assert_eq!(text(Slot::Timestamp), "'1970-01-01 02:00:00.000001'");
     }
@@ -270,7 +313,7 @@ mod tests {
             ("money", "$12.34".into(), "'$12.34'"),
         ] {
             let text = literal(&Type::Bytes.into(), &value, &Slot::of(column, url.dialect), &url).unwrap();
-            assert!(text.ends_with(end), "{text}");
+            assert!(text.to_string().ends_with(end), "{text}");
         }
     }
 }

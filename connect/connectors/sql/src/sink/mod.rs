@@ -12,11 +12,15 @@ mod geometry;
 mod keys;
 mod ledger;
 mod literal;
+mod rows;
 mod rules;
 #[cfg(test)]
 mod safety_test;
 mod script;
+#[cfg(test)]
+mod script_test;
 mod table;
+mod table_name;
 mod task;
 #[cfg(test)]
 mod task_test;

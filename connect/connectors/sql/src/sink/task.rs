@@ -11,7 +11,7 @@ use types::TopicPartition;
 use super::rules::Rules;
 use super::transactions::Transactions;
 use super::waiting::Waiting;
-use crate::database::Session;
+use crate::database::{Session, Transaction};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// After this time, a flush gives each partition only one transaction, because a rebalance waits for it.
@@ -106,8 +106,12 @@ impl Sink for Writer {
                 }
             }
             let ends = positions.iter().map(|(partition, next)| (partition, (*next, None))).collect();
-            let mut outcome =
-                self.transactions.commit("", &ends, feedback).await.map(drop).map_err(Fault::from);
+            let mut outcome = self
+                .transactions
+                .commit(Transaction::default(), &ends, feedback)
+                .await
+                .map(drop)
+                .map_err(Fault::from);
             let limit = self.transactions.limit;
             let end = Instant::now() + RETRY_TIME_MAX;
             for partition in due {

@@ -14,8 +14,9 @@ use super::ledger::{Ends, Ledger};
 use super::rules::{Rules, Verb};
 use super::script::{Cell, Script, condition};
 use super::table::{Misfit, Table};
+use super::table_name::LastTable;
 use super::unseen::UnseenFields;
-use crate::database::{Error, Session};
+use crate::database::{Error, Session, Transaction};
 
 /// A transaction takes no further record above this size.
 const SCRIPT_BYTES: usize = 1 << 20;
@@ -26,7 +27,8 @@ const TABLES_MAX: usize = 2000;
 pub(super) struct Transactions {
     rules: Arc<Rules>,
     pub(super) session: Session,
-    tables: BTreeMap<Vec<String>, Table>,
+    tables: BTreeMap<Arc<[String]>, Table>,
+    last_table: LastTable,
     pub(super) ledger: Option<Ledger>,
     pub(super) collisions: Collisions,
     lookup: Arc<dyn Lookup>,
@@ -50,6 +52,7 @@ impl Transactions {
             ledger: Ledger::new(&rules, connector),
             limit: rules.batch_records,
             tables: BTreeMap::new(),
+            last_table: LastTable::default(),
             collisions: Collisions::default(),
             unseen: UnseenFields::new(&rules.included),
             rules,
@@ -75,11 +78,15 @@ impl Transactions {
         let mut has_fresh_tables = self.tables.is_empty();
         while let Some(first) = records.front() {
             let began = Instant::now();
-            let (count, outcome) = match self.compose(records).await {
-                Ok((count, statements)) => {
-                    let origins = records.range(..count).map(|it| &*it.origin);
-                    let ends = origins.map(|it| (&it.partition, (it.offset.plus(1), Some(it)))).collect();
-                    (count, self.commit(&statements, &ends, feedback).await)
+            let (count, outcome) = match self.compose(records, began).await {
+                Ok((count, transaction)) => {
+                    let mut ends = Ends::new();
+                    for SinkRecord { origin, .. } in
+                        records.range(..count).rev().filter(|_| self.ledger.is_some())
+                    {
+                        ends.entry(&origin.partition).or_insert((origin.offset.plus(1), Some(&**origin)));
+                    }
+                    (count, self.commit(transaction, &ends, feedback).await)
                 }
                 Err(error) => (1, Err(error)),
             };
@@ -123,13 +130,17 @@ impl Transactions {
         );
     }
 
-    /// The number of records in the next transaction, and its statements. An error is about the first record.
-    async fn compose(&mut self, records: &VecDeque<SinkRecord>) -> Result<(usize, String), Error> {
+    /// The next transaction, after the number of its records. An error is about the first record.
+    async fn compose(
+        &mut self,
+        records: &VecDeque<SinkRecord>,
+        now: Instant,
+    ) -> Result<(usize, Transaction), Error> {
         self.dropped.clear();
         let mut script = Script::default();
         let mut count = 0;
         while count < self.limit.min(records.len()) && script.size_bytes() < SCRIPT_BYTES {
-            match self.add(&records[count], &mut script).await {
+            match self.add(&records[count], &mut script, now).await {
                 Ok(()) => count += 1,
                 Err(error) if count == 0 => return Err(error),
                 Err(_) => break,
@@ -138,8 +149,8 @@ impl Transactions {
         Ok((count, script.finish()))
     }
 
-    async fn add(&mut self, record: &SinkRecord, script: &mut Script) -> Result<(), Error> {
-        let change = match Change::of(record, &self.rules)? {
+    async fn add(&mut self, record: &SinkRecord, script: &mut Script, now: Instant) -> Result<(), Error> {
+        let change = match Change::of(record, &self.rules, &mut self.last_table)? {
             Effect::Change(change) => change,
             Effect::Dropped(reason) => {
                 self.dropped.push((reason, record.origin.clone()));
@@ -157,7 +168,9 @@ impl Transactions {
             self.tables.clear();
         }
         let table = self.tables.entry(change.table.clone()).or_default();
-        table.fit(&mut self.session, &change, &self.rules, &self.notices).await?;
+        if !table.is_ready(&change, &self.rules, now) {
+            Box::pin(table.fit(&mut self.session, &change, &self.rules, &self.notices)).await?;
+        }
         while table.exists() {
             let (column, type_name) = match table.cells(&change, &self.rules, &self.notices) {
                 Ok(cells) => {
@@ -171,13 +184,13 @@ impl Transactions {
                         )
                         .into());
                     }
-                    script.add(&change, &cells, self.rules.url.dialect);
+                    script.add(&change, cells, table.relation.as_ref(), self.rules.url.dialect);
                     break;
                 }
                 Err(Misfit::Bad(why)) => return Err(why.into()),
                 Err(Misfit::Narrow(column, type_name)) => (column, type_name),
             };
-            table.widen(&mut self.session, &change.table, &column, type_name).await?;
+            Box::pin(table.widen(&mut self.session, &change.table, &column, type_name)).await?;
         }
         Ok(())
     }
@@ -185,14 +198,14 @@ impl Transactions {
     /// As [`Ledger::commit`].
     pub(super) async fn commit(
         &mut self,
-        statements: &str,
+        transaction: Transaction,
         ends: &Ends<'_>,
         feedback: &mut Feedback,
     ) -> Result<Option<u64>, Error> {
         match &mut self.ledger {
-            Some(ledger) => ledger.commit(&mut self.session, statements, ends, feedback).await,
-            None if statements.is_empty() => Ok(Some(0)),
-            None => self.session.transact(statements).await.map(Some),
+            Some(ledger) => ledger.commit(&mut self.session, transaction, ends, feedback).await,
+            None if transaction.is_empty() => Ok(Some(0)),
+            None => self.session.commit(&transaction).await.map(Some),
         }
     }
 }
