@@ -16,7 +16,9 @@ def running(server: Postgres) -> Iterator[int]:
     own = server.scratch / "pgbouncer"
     # The cache of root is closed to the user that runs the pool.
     program = shutil.which("pgbouncer", path=f"{os.environ['PATH']}:/usr/sbin")
-    program = program or f"{shutil.copytree(debian.unpacked('pgbouncer'), own, symlinks=True)}/sbin/pgbouncer"
+    if not program and not own.exists():
+        shutil.copytree(debian.unpacked("pgbouncer"), own, symlinks=True)
+    program = program or f"{own}/sbin/pgbouncer"
     libraries = {"LD_LIBRARY_PATH": ":".join(map(str, own.glob("lib/*-linux-*")))}
     port = processes.free_port()
     lines = [

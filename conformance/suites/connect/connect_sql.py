@@ -4,7 +4,7 @@ from typing import Any
 
 from harness.checks import titled
 from suites.connect.sinks.pipe import NODE
-from suites.connect.sql import changes, faults, logins, oracle, sink, site, source, targets, values
+from suites.connect.sql import bulk, changes, faults, logins, oracle, sink, site, source, targets, values
 
 
 def run(world: Any) -> None:
@@ -14,6 +14,8 @@ def run(world: Any) -> None:
                 with titled(database.name):
                     for part in (values, sink, targets, source):
                         part.play(here, database)
+            with titled("postgres"):
+                bulk.play(here, here.databases[0])
             changes.play(here, transactions=world.amount(200, 10))
             oracle.play(here)
             logins.play(here)

@@ -11,6 +11,8 @@ def play(site: Site, kills: int, pauses: int) -> None:
     sink = lambda database, table: SINK | CREATE | {"connection.url": database.url, "table.name.format": table, "batch.size": "3"}
     configs = {f"exact-{database.name}": sink(database, "exact") | EXACT for database in site.databases}
     configs["loose"] = sink(postgres, "repeated")
+    # After a fault, its backlog is large enough for COPY.
+    configs["exact-copy"] = sink(postgres, "exact_copy") | EXACT | {"batch.size": "3000"}
     load = Load(site.node, configs, lambda number: [line(*row(number))])
     for worker in load.group:
         worker.properties += "exactly.once.source.support=enabled\n"
@@ -51,6 +53,7 @@ def play(site: Site, kills: int, pauses: int) -> None:
             load.await_end()
             for database in (postgres, mariadb, mysql):
                 equal(ids(database, "exact"), list(range(load.numbers)), f"the rows in {database.name}")
+            equal(ids(postgres, "exact_copy"), list(range(load.numbers)), "the rows of COPY")
             loose = ids(postgres, "repeated")
             equal(sorted(set(loose)), list(range(load.numbers)), "the rows")
             print(f"       {load.numbers} records; without the table, {len(loose) - load.numbers} are repeated", flush=True)
