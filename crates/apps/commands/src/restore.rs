@@ -162,7 +162,7 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         .for_each(|note| caller.warn(note));
     if !restored.partitions.is_empty() && until.is_none() {
         caller.advise(
-            "records that the source took after its last catalog may be missing without being counted",
+            "records that the source accepted after its last catalog may be missing without being counted",
         );
     }
     let Some(shortfall) = shortfall.summary() else { return Ok(()) };

@@ -67,7 +67,7 @@ pub fn start(arguments: &LogArguments, default_level: &str) -> Result<LogFilter,
     };
     if let Some(word) = loggers::unknown_word(&wanted) {
         let meant = or_nearest(nearest(&word.to_lowercase(), LEVELS));
-        return Err(refused(format!("{word} is neither a level nor a part of this binary{meant}")));
+        return Err(refused(format!("{word} is neither a level nor a component{meant}")));
     }
     let filter = EnvFilter::try_new(&wanted).map_err(|error| refused(error.to_string()))?;
     let subscriber = tracing_subscriber::fmt()

@@ -95,7 +95,7 @@ pub enum NodeError {
     },
     /// Another process listens where the other nodes of the cluster look for the controller of this one.
     #[error(
-        "{address} is taken by {}, and there the other nodes of the cluster look for the controller of this one",
+        "{address} is taken by {}, and the controller must listen there. A node without peers can use another controller port in listeners",
         told(holder)
     )]
     ControllerPortTaken {

@@ -12,7 +12,7 @@ pub(crate) fn missing_records(report: &RestoreReport) -> Shortfall {
     let RestoreReport { partitions, left_out, .. } = report;
     let lacking = some_of(partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
     let advice = partitions.iter().find_map(help).filter(|_| report.losses.is_empty()).map(|command| {
-        format!("; no backup has the records of a local topic until the source archives it ({ARCHIVING_COMMAND}) or makes it tiered ({command})")
+        format!("; no backup has the records of a local topic until the source archives it ({ARCHIVING_COMMAND}) or makes it tiered ({command}). On the source, milena backup also lists the topics that are withheld because they may contain secrets")
     });
     let unknown = some_of(partitions.iter().filter(|it| it.is_source_end_unknown).map(|it| &it.name));
     let mut losses = Vec::new();

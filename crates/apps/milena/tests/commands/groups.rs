@@ -96,7 +96,7 @@ fn offsets_of_all_groups_are_kept_in_a_file_and_restored() {
     let exported = all(&["--to-current", "--export"]);
     assert_eq!(exported, "a,t,0,1\n\"b, c\",t,0,1\n");
     let file = node.directory().join("offsets.csv");
-    std::fs::write(&file, exported).expect("written");
+    std::fs::write(&file, format!("\u{feff}{exported}")).expect("written");
     let from_file = ["--from-file", file.to_str().expect("text")];
     all(&["--to-latest", "--execute"]);
     assert_eq!((committed(&node, "a"), committed(&node, "b, c")), (2.into(), 2.into()));

@@ -17,6 +17,10 @@ pub fn parse(text: &str) -> Result<i64, String> {
 /// As [`parse`], where a wrong guess would restore the wrong state: rejects a date without a time zone, and the future.
 pub fn parse_exact(text: &str) -> Result<i64, String> {
     let ms = parse(text)?;
+    // A short number would be a time in 1970.
+    if text.parse().is_ok_and(|number: u64| number < 10_000_000) {
+        duration::parse_with_unit(text)?;
+    }
     let is_number = text.parse::<f64>().is_ok() && datetime::parse_digits(text).is_none();
     let has_zone = text.split_once(':').is_some_and(|(_, clock)| {
         clock.contains(['Z', '+', '-']) || clock.contains("UTC") || clock.contains("GMT")
@@ -44,7 +48,7 @@ mod tests {
             assert_eq!(parse_exact(text), Ok(1_578_246_600_000), "{text}");
         }
         assert!(parse_exact("2h").is_ok());
-        for text in ["2020-01-06 02:50", "2020-01-06", "20200106", "2999-01-01T00:00Z"] {
+        for text in ["2020-01-06 02:50", "2020-01-06", "20200106", "3600", "2999-01-01T00:00Z"] {
             assert!(parse(text).is_ok() && parse_exact(text).is_err(), "{text}");
         }
     }

@@ -59,7 +59,7 @@ impl Restore<'_> {
 
     #[io::boxed]
     pub(super) async fn is_answered(&self, source: Uuid) -> Result<bool, Failed> {
-        self.tell("asking through the store whether the source still runs");
+        self.tell("checking in object storage whether the source is still running");
         let claim = Marker { id: self.id, ..Default::default() };
         // A source that has just started is busy with a claim of its own.
         let pending = retried(|| markers::read(self.store, markers::id(source, CLAIM))).await?;

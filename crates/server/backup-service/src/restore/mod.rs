@@ -126,7 +126,9 @@ impl Restore<'_> {
     }
 
     fn note_retention(&self, topic: &str, options: &str) {
-        self.note(format!("{topic} has no retention until you run: milena topic alter {topic} {options}"));
+        self.note(format!(
+            "{topic} has unlimited retention until you run: milena topic alter {topic} {options}"
+        ));
     }
 
     /// Reports that the store lacks something, or cannot give it.

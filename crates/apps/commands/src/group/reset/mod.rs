@@ -221,9 +221,11 @@ fn target(arguments: &ResetArguments) -> Result<Target, Failure> {
             Target::for_each(groups, &set.iter().cloned().collect())
         }
         ResetArguments { from_file: Some(path), .. } => {
-            let text = std::fs::read_to_string(path)
+            let bytes = std::fs::read(path)
                 .map_err(|error| Failure::unreadable("input", &error).about(path.display()))?;
-            let plan = plan::read(&text, &arguments.groups)
+            let plan = types::text::decode(&bytes)
+                .map_err(|error| error.to_string())
+                .and_then(|text| plan::read(&text, &arguments.groups))
                 .map_err(|reason| Failure::usage("reset-file", format!("{}, {reason}", path.display())))?;
             Target::Listed(plan)
         }
