@@ -58,7 +58,9 @@ impl Registry {
         let mut records = Vec::from_iter(self.new_context(&subject.context())?);
         records.push(record);
         // A soft deleted version gives way when its schema returns. The tombstone comes last, so the id always resolves.
-        for old in self.table.of(subject, Deleted::Only).filter(|old| !imports && old.id == version.id) {
+        for old in
+            self.table.with_id_in(subject, version.id).into_iter().filter(|old| !imports && old.deleted)
+        {
             if self.table.referrers(&old.place).next().is_none() && !self.conflicts.involves(old) {
                 records.extend(self.spellings.tombstones(&Key::Schema(old.place.clone())));
             }
@@ -82,14 +84,14 @@ impl Registry {
         }
         let schema = self.parse_new(subject, config, &content)?;
         let mut content = search.stored_form(&content, &schema);
-        let earlier: Vec<_> = self.table.of(subject, Deleted::Hidden).collect();
         let inherits_number = request.content.metadata.is_none()
-            && earlier.last().is_some_and(|latest| latest.content.stated_version().is_some());
+            && self.table.latest(subject).is_some_and(|latest| latest.content.stated_version().is_some());
         if request.version.is_some() || content.stated_version().is_some() || inherits_number {
             content.metadata = Some(content.metadata.unwrap_or_default().with_version(number));
         }
         if checks == Checks::All {
-            let verdict = self.judge(config, &content, &schema, &earlier)?;
+            let earlier = &mut self.table.of(subject, Deleted::Hidden).rev();
+            let verdict = self.judge(config, &content, &schema, earlier)?;
             if !verdict.is_compatible() {
                 return Err(RegistryError::Incompatible {
                     subject: subject.to_string(),
@@ -153,13 +155,9 @@ impl Registry {
     /// The id that the content has in the context of the subject, or else a new id.
     fn id_for(&self, subject: &Subject, content: &Content) -> Result<i32, RegistryError> {
         let (guid, context) = (content.guid(), subject.context_name());
-        let twins = self
-            .table
-            .with_guid(guid)
-            .filter(|twin| twin.place.subject.context_name() == context && twin.has(content, guid))
-            .filter(|twin| !self.conflicts.involves(twin));
-        let id =
-            twins.map(|twin| twin.id).max().or_else(|| self.highest_id(subject).unwrap_or(0).checked_add(1));
+        let is_twin = |it: &Version| it.guid == guid && it.has(content, guid) && !self.conflicts.involves(it);
+        let known = self.table.ids_with_guid(guid).find(|id| self.table.with_id(subject, *id).any(is_twin));
+        let id = known.or_else(|| self.highest_id(subject).unwrap_or(0).checked_add(1));
         id.ok_or_else(|| NotPermitted(format!("context '{context}' has no ids left")))
     }
 

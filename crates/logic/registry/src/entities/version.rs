@@ -28,7 +28,7 @@ pub struct Version {
     /// The timestamp of the record; none before the record is replayed.
     pub timestamp_ms: Option<i64>,
     /// Whether the record states the GUID, which cannot be computed from encrypted metadata.
-    states_guid: bool,
+    pub(crate) states_guid: bool,
     /// The other members of the record.
     unknown: Box<[(String, Json)]>,
 }

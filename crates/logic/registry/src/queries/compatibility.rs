@@ -27,17 +27,18 @@ impl Registry {
         request: &SchemaRequest,
     ) -> Result<Verdict, RegistryError> {
         let subject = self.follow_alias(subject);
-        let earlier = match version {
-            None => self.table.of(&subject, Deleted::Hidden).collect(),
-            Some(version) => Vec::from_iter(self.table.select(&subject, version, Deleted::Hidden)),
+        let selected = version.and_then(|version| self.table.select(&subject, version, Deleted::Hidden));
+        let earlier: &mut dyn Iterator<Item = &Version> = match version {
+            None => &mut self.table.of(&subject, Deleted::Hidden).rev(),
+            Some(_) => &mut selected.into_iter(),
         };
-        if let Some(number) = version.and_then(VersionId::number).filter(|_| earlier.is_empty()) {
+        if let Some(number) = version.and_then(VersionId::number).filter(|_| selected.is_none()) {
             return Err(RegistryError::VersionNotFound(number));
         }
         let config = self.config_in_force(&subject);
         let request = self.with_tags_applied(&subject, request)?;
         let schema = self.parse_new(&subject, &config, &request.content)?;
-        self.judge(&config, &self.complete(&subject, &config, request.content.clone()), &schema, &earlier)
+        self.judge(&config, &self.complete(&subject, &config, request.content.clone()), &schema, earlier)
     }
 
     pub(crate) fn parse_new(
@@ -61,27 +62,27 @@ impl Registry {
         config.flag("validateFields").unwrap_or(self.settings.validate_fields)
     }
 
-    /// Compares `content`, whose parsed text is `schema`, with earlier versions, which are in ascending order.
+    /// Compares `content`, whose parsed text is `schema`, with earlier versions, newest first.
     pub(crate) fn judge(
         &self,
         config: &Config,
         content: &Content,
         schema: &Schema,
-        earlier: &[&Version],
+        earlier: &mut dyn Iterator<Item = &Version>,
     ) -> Result<Verdict, RegistryError> {
+        let mut earlier = earlier.peekable();
         let level = config.level();
         let validate_fields = self.validates_fields(config);
         let mut verdict =
             Verdict { incompatibilities: Vec::new(), old_version: None, level, validate_fields };
         if validate_fields {
-            verdict.incompatibilities = broken_reservations(content, schema, earlier.last().copied())?;
+            verdict.incompatibilities = broken_reservations(content, schema, earlier.peek().copied())?;
         }
         let group = config.group().map(|name| (name, content.property(name)));
-        let in_group = earlier
-            .iter()
-            .filter(|old| group.is_none_or(|(name, value)| old.content.property(name) == value));
+        let in_group =
+            earlier.filter(|old| group.is_none_or(|(name, value)| old.content.property(name) == value));
         let work = Work::default();
-        for old in in_group.rev().take(level.compared_versions_max()) {
+        for old in in_group.take(level.compared_versions_max()) {
             if work.exceeds(self.settings.check_steps_max) {
                 verdict.incompatibilities.push(too_many_versions(old.place.version));
                 break;

@@ -14,8 +14,7 @@ impl Registry {
     /// 40403 for an unknown id.
     pub fn schema_by_id(&self, id: i32, subject: &Subject) -> Result<&Version, RegistryError> {
         let subject = self.follow_alias(subject);
-        let in_subject =
-            |each: Subject| self.table.with_id(&each, id).filter(|found| found.place.subject == each).last();
+        let in_subject = |each: Subject| self.table.with_id_in(&each, id).pop();
         let in_context = || {
             let holders = || self.table.with_id(&subject, id);
             holders().find(|holder| !holder.deleted).or_else(|| holders().next())

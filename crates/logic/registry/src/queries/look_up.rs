@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::cell::LazyCell;
 
 use schemas::{Schema, SchemaType, Strictness, tags};
+use types::murmur2;
 
 use super::work::Work;
 use crate::entities::{Config, Content, Deleted, Metadata, SchemaRequest, Subject, Version, VersionId};
@@ -14,6 +15,8 @@ use crate::state::Registry;
 const CONTEXTS_MAX: usize = 1000;
 /// A flat charge for the work in a context that is not counted: normalizing, and a parse that fails.
 const STEPS_PER_CONTEXT: usize = 100_000;
+/// A subject with no more versions is searched without the cache of equivalent texts, which would only cost memory.
+const UNCACHED_VERSIONS_MAX: usize = 4;
 
 /// The parameter `normalize`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -181,9 +184,35 @@ impl<'a> Search<'a> {
                 && comparable.is_some()
                 && self.comparable_text(content, work) == *comparable
         };
-        let by_parsing =
-            || newest(&Vec::from_iter(registry.table.of(subject, Deleted::Included)), &is_equivalent);
+        let by_parsing = || {
+            // Filling the cache must not use up the budget of the search.
+            let filling = Work::default();
+            let found = self.may_have_equivalent(&wanted, &filling).then(|| {
+                newest(&Vec::from_iter(registry.table.of(subject, Deleted::Included)), &is_equivalent)
+            });
+            work.add(filling.steps());
+            found.flatten()
+        };
         Ok(by_text(&wanted).or_else(|| verbatim.filter(|it| is_equivalent(it))).or_else(by_parsing))
+    }
+
+    /// False only if no version has the comparable text of `wanted`. Parses the versions that no earlier search has parsed.
+    fn may_have_equivalent(&self, wanted: &Content, work: &Work) -> bool {
+        let Self { registry: Registry { table, settings, .. }, subject, .. } = self;
+        if table.of(subject, Deleted::Included).nth(UNCACHED_VERSIONS_MAX).is_none() {
+            return true;
+        }
+        let hash = |content| self.comparable_text(content, work).map(|text| murmur2(text.as_bytes()));
+        let mut subjects = table.equivalents.0.lock();
+        let digests = &mut subjects.entry(subject.clone()).or_default()[usize::from(self.normalizes)];
+        for version in table.after(subject, digests.last) {
+            if work.exceeds(settings.search_steps_max) {
+                return true;
+            }
+            digests.hashes.extend(hash(&version.content));
+            digests.last = Some(version.place.version);
+        }
+        hash(wanted).is_some_and(|hash| digests.hashes.contains(&hash))
     }
 
     fn comparable_text(&self, content: &Content, work: &Work) -> Option<String> {

@@ -12,6 +12,10 @@ impl Work {
         self.0.set(self.0.get().saturating_add(steps));
     }
 
+    pub fn steps(&self) -> usize {
+        self.0.get()
+    }
+
     pub fn exceeds(&self, steps_max: usize) -> bool {
         self.0.get() > steps_max
     }

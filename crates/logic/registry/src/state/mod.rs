@@ -1,6 +1,7 @@
 //! What the topic `_schemas` says, and how its records are read and written.
 
 mod conflicts;
+mod equivalents;
 mod highest_ids;
 mod record;
 mod replay;

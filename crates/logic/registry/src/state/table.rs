@@ -1,9 +1,13 @@
 //! All versions, with indexes. Nothing here depends on the order of insertions, which compaction changes.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::{Excluded, Included};
+use std::sync::Arc;
 
 use schemas::payload::SchemaId;
 
+use super::equivalents::Equivalents;
 use crate::entities::{Content, Deleted, Guid, Subject, SubjectVersion, Version, VersionId};
 
 /// For each key, the places of the versions that have it. Keys begin with a number where they can, because a start
@@ -19,6 +23,9 @@ pub(crate) struct Table {
     /// By each of the [`digests`].
     by_digest: Index<u64>,
     by_target: Index<SubjectVersion>,
+    /// How many versions have each half of a GUID with each id.
+    ids_by_guid: BTreeMap<(u64, i32), usize>,
+    pub equivalents: Equivalents,
 }
 
 impl Table {
@@ -47,6 +54,12 @@ impl Table {
         range.map(|(_, version)| &**version).filter(move |version| deleted.admits(version))
     }
 
+    /// The versions of a subject after this number, or all of them; oldest first.
+    pub fn after(&self, subject: &Subject, number: Option<i32>) -> impl Iterator<Item = &Version> + use<'_> {
+        let places = (Excluded(subject.at(number.unwrap_or(-1))), Included(subject.at(i32::MAX)));
+        self.versions.range(places).map(|(_, version)| &**version)
+    }
+
     pub fn has(&self, subject: &Subject, deleted: Deleted) -> bool {
         self.of(subject, deleted).next().is_some()
     }
@@ -69,6 +82,18 @@ impl Table {
         self.find(&self.by_id, (id, subject.context()), &Subject::default())
     }
 
+    /// The versions of a subject that have this id, oldest first.
+    pub fn with_id_in(&self, subject: &Subject, id: i32) -> Vec<&Version> {
+        let holders = self.find(&self.by_id, (id, subject.context()), subject);
+        holders.take_while(|version| version.place.subject == *subject).collect()
+    }
+
+    /// The ids that versions with this GUID may have in any context, highest first.
+    pub fn ids_with_guid(&self, guid: Guid) -> impl Iterator<Item = i32> {
+        let ids = self.ids_by_guid.range((guid.half(), i32::MIN)..=(guid.half(), i32::MAX));
+        ids.rev().map(|((_, id), _)| *id)
+    }
+
     pub fn with_guid(&self, guid: Guid) -> impl Iterator<Item = &Version> {
         self.find(&self.by_digest, guid.half(), &Subject::default()).filter(move |found| found.guid == guid)
     }
@@ -85,8 +110,10 @@ impl Table {
     }
 
     /// The versions of a subject that have exactly this text, oldest first.
-    pub fn with_text(&self, subject: &Subject, text: &str) -> Vec<&Version> {
-        self.of(subject, Deleted::Included).filter(|version| *version.content.text == *text).collect()
+    pub fn with_text(&self, subject: &Subject, text: &Arc<str>) -> Vec<&Version> {
+        let found = self.find(&self.by_digest, digest_of_text(text), subject);
+        let in_subject = found.take_while(|version| version.place.subject == *subject);
+        in_subject.filter(|version| version.content.text == *text).collect()
     }
 
     /// The number of ids in all contexts.
@@ -110,7 +137,10 @@ impl Table {
     }
 
     pub(super) fn insert(&mut self, mut version: Version) {
-        self.remove(&version.place);
+        if self.unlink(&version.place).is_none_or(|old| old.content != version.content) {
+            self.forget_equivalents(&version.place);
+        }
+        self.forget_equivalents_of_referrers(&version.place.subject.at(VersionId::LATEST.0));
         let (of_guid, of_text) = digests(&version);
         // Equal texts are one allocation.
         let twin = self.find(&self.by_digest, of_text.unwrap_or(of_guid), &Subject::default()).next();
@@ -121,12 +151,20 @@ impl Table {
         self.by_id.insert(((version.id, place.subject.context()), place.clone()));
         self.by_digest.extend(of_text.into_iter().chain([of_guid]).map(|digest| (digest, place.clone())));
         self.by_target.extend(version.targets().map(|target| (target, place.clone())));
+        *self.ids_by_guid.entry((of_guid, version.id)).or_default() += 1;
         self.versions.insert(place.clone(), Box::new(version));
     }
 
     /// Returns whether the version existed.
     pub(super) fn remove(&mut self, place: &SubjectVersion) -> bool {
-        let Some(version) = self.versions.remove(place) else { return false };
+        let existed = self.unlink(place).is_some();
+        self.forget_equivalents(place);
+        self.forget_equivalents_of_referrers(&place.subject.at(VersionId::LATEST.0));
+        existed
+    }
+
+    fn unlink(&mut self, place: &SubjectVersion) -> Option<Box<Version>> {
+        let version = self.versions.remove(place)?;
         self.by_id.remove(&((version.id, place.subject.context()), place.clone()));
         let (of_guid, of_text) = digests(&version);
         for digest in of_text.into_iter().chain([of_guid]) {
@@ -135,19 +173,42 @@ impl Table {
         for target in version.targets() {
             self.by_target.remove(&(target, place.clone()));
         }
-        true
+        if let Entry::Occupied(mut count) = self.ids_by_guid.entry((of_guid, version.id)) {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
+        }
+        Some(version)
+    }
+
+    fn forget_equivalents(&mut self, place: &SubjectVersion) {
+        self.equivalents.forget(place);
+        self.forget_equivalents_of_referrers(place);
+    }
+
+    /// A comparable text depends on the referenced schemas. Only records of other registries and imports change those.
+    fn forget_equivalents_of_referrers(&mut self, target: &SubjectVersion) {
+        if !self.equivalents.is_empty() && self.referrers(target).next().is_some() {
+            self.equivalents = Equivalents::default();
+        }
     }
 
     pub(super) fn soft_delete_up_to(&mut self, subject: &Subject, highest: i32) {
         for (_, version) in self.versions.range_mut(subject.at(i32::MIN)..=subject.at(highest)) {
             version.deleted = true;
         }
+        self.forget_equivalents_of_referrers(&subject.at(VersionId::LATEST.0));
     }
 }
 
-/// Half of the GUID, and half of the GUID of the bare text if the schema is more than its text.
-fn digests(Version { guid, content, .. }: &Version) -> (u64, Option<u64>) {
+/// Half of the GUID, and the digest of the text if that can differ.
+fn digests(Version { guid, content, states_guid, .. }: &Version) -> (u64, Option<u64>) {
     let is_bare = content.references.is_empty() && content.metadata.is_none() && content.rule_set.is_none();
-    let bare = || Content { text: content.text.clone(), ..Content::default() };
-    (guid.half(), (!is_bare).then(|| bare().guid().half()))
+    (guid.half(), (!is_bare || *states_guid).then(|| digest_of_text(&content.text)))
+}
+
+/// Half of the GUID of a schema that has only this text.
+fn digest_of_text(text: &Arc<str>) -> u64 {
+    Content { text: text.clone(), ..Content::default() }.guid().half()
 }

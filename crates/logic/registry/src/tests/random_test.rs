@@ -162,6 +162,14 @@ impl History {
                 *self.given.entry(version.context_id()).or_insert_with(|| version.content.clone()),
                 version.content
             );
+            let Version { place, id, guid, content, .. } = version;
+            let of_subject = || registry.table.of(&place.subject, Deleted::Included);
+            let with_text = of_subject().filter(|it| it.content.text == content.text);
+            assert_eq!(registry.table.with_text(&place.subject, &content.text), Vec::from_iter(with_text));
+            let with_id = of_subject().filter(|it| it.id == *id);
+            assert_eq!(registry.table.with_id_in(&place.subject, *id), Vec::from_iter(with_id));
+            let ids = BTreeSet::from_iter(registry.table.with_guid(*guid).map(|it| it.id));
+            assert!(registry.table.ids_with_guid(*guid).eq(ids.into_iter().rev()));
             assert!(version.targets().all(|target| registry.table.get(&target).is_some()), "{version:?}");
         }
         for Version { place, id, content, deleted, .. } in &self.acknowledged {
