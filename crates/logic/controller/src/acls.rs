@@ -1,6 +1,6 @@
 //! CreateAcls and DeleteAcls: who may do what (KIP-140).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use metadata::acl_record;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
@@ -26,7 +26,7 @@ impl Controller {
         acls: &[Acl],
         random: Random<'_>,
     ) -> Result<Decision<AclsCreated>, ControllerError> {
-        let mut known: BTreeMap<Acl, Uuid> = self.image().acls.iter().map(|(id, acl)| (acl, id)).collect();
+        let mut created = BTreeSet::new();
         let mut records = BatchRecords::default();
         let mut outcomes = AclsCreated::with_capacity(acls.len());
         for acl in acls {
@@ -34,10 +34,9 @@ impl Controller {
                 outcomes.push(Err(error));
                 continue;
             }
-            if !known.contains_key(acl) {
+            if !self.image().acls.has(acl) && created.insert(acl) {
                 let id = self.fresh_acl_id(random);
                 records.add([acl_record(id, acl).into()])?;
-                known.insert(acl.clone(), id);
             }
             outcomes.push(Ok(()));
         }
@@ -62,7 +61,7 @@ impl Controller {
                 continue;
             }
             let mut taken = Vec::new();
-            for (id, acl) in self.image().acls.iter().filter(|(_, acl)| filter.matches(acl)) {
+            for (id, acl) in self.image().acls.matching(filter) {
                 if removed.insert(id) {
                     records.add([RemoveAccessControlEntryRecord { id, ..Default::default() }.into()])?;
                 }

@@ -24,6 +24,11 @@ pub fn breaches(image: &MetadataImage) -> Vec<String> {
     if image.topics.iter().count() != image.topics.len() {
         breaches.push("two topics share a name".to_owned());
     }
+    if image.topics.iter_by_id().map(|topic| topic.partitions.len()).sum::<usize>()
+        != image.topics.partition_count()
+    {
+        breaches.push("the count of partitions is wrong".to_owned());
+    }
     breaches
 }
 

@@ -6,6 +6,7 @@
 //! the same object, so a comparison only reads changed chunks.
 
 use std::borrow::Borrow;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -28,13 +29,13 @@ impl<K, V> Default for ChunkedMap<K, V> {
     }
 }
 
-impl<K: PartialEq, V: PartialEq> PartialEq for ChunkedMap<K, V> {
+impl<K: Ord, V: PartialEq> PartialEq for ChunkedMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.chunks, &other.chunks) || (self.len == other.len && self.iter().eq(other.iter()))
+        self.len == other.len && self.changes_since(other).next().is_none()
     }
 }
 
-impl<K: Eq, V: Eq> Eq for ChunkedMap<K, V> {}
+impl<K: Ord, V: Eq> Eq for ChunkedMap<K, V> {}
 
 impl<K, V> ChunkedMap<K, V> {
     /// The number of entries.
@@ -49,9 +50,40 @@ impl<K, V> ChunkedMap<K, V> {
 
     /// Every entry of a chunk that `other` does not share: all that differ, and some that do not.
     pub(crate) fn iter_unshared(&self, other: &Self) -> impl Iterator<Item = (&K, &V)> {
-        let shared: BTreeSet<_> = other.chunks.iter().map(Arc::as_ptr).collect();
-        let unshared = self.chunks.iter().filter(move |chunk| !shared.contains(&Arc::as_ptr(chunk)));
+        let is_same = Arc::ptr_eq(&self.chunks, &other.chunks);
+        let (own, others) = if is_same { (&[][..], &[][..]) } else { (&self.chunks[..], &other.chunks[..]) };
+        let shared: BTreeSet<_> = others.iter().map(Arc::as_ptr).collect();
+        let unshared = own.iter().filter(move |chunk| !shared.contains(&Arc::as_ptr(chunk)));
         unshared.flat_map(|chunk| chunk.iter()).map(|(key, value)| (key, value))
+    }
+
+    /// Each key whose value is not the same as in `before`, in order, with its value in this map.
+    pub(crate) fn changes_since<'a>(
+        &'a self,
+        before: &'a Self,
+    ) -> impl Iterator<Item = (&'a K, Option<&'a V>)>
+    where
+        K: Ord,
+        V: PartialEq,
+    {
+        let (mut new, mut old) =
+            (self.iter_unshared(before).peekable(), before.iter_unshared(self).peekable());
+        std::iter::from_fn(move || {
+            loop {
+                let order = match (new.peek(), old.peek()) {
+                    (Some(new), Some(old)) => new.0.cmp(old.0),
+                    (Some(_), None) => Ordering::Less,
+                    (None, _) => Ordering::Greater,
+                };
+                if order.is_gt() {
+                    return old.next().map(|(key, _)| (key, None));
+                }
+                let (key, value) = new.next()?;
+                if old.next_if(|_| order.is_eq()).is_none_or(|(_, was)| was != value) {
+                    return Some((key, Some(value)));
+                }
+            }
+        })
     }
 
     /// The first chunk that may contain `key`; all earlier ones end below it.
@@ -91,7 +123,10 @@ impl<K, V> ChunkedMap<K, V> {
     }
 
     /// Every entry from `key` on.
-    pub(crate) fn iter_from<Q: Ord + ?Sized>(&self, key: &Q) -> impl Iterator<Item = (&K, &V)>
+    pub(crate) fn iter_from<'a, Q: Ord + ?Sized>(
+        &'a self,
+        key: &Q,
+    ) -> impl Iterator<Item = (&'a K, &'a V)> + use<'a, K, V, Q>
     where
         K: Borrow<Q>,
     {
@@ -103,6 +138,13 @@ impl<K, V> ChunkedMap<K, V> {
             .flat_map(|chunk| chunk.iter())
             .skip(skipped)
             .map(|(key, value)| (key, value))
+    }
+
+    /// Every entry before the first key that is not `is_early`, last one first.
+    pub(crate) fn iter_back(&self, is_early: impl Fn(&K) -> bool) -> impl Iterator<Item = (&K, &V)> {
+        let end = self.chunks.partition_point(|chunk| is_early(&chunk[0].0));
+        let entries = self.chunks[..end].iter().flat_map(|chunk| chunk.iter()).rev();
+        entries.skip_while(move |(key, _)| !is_early(key)).map(|(key, value)| (key, value))
     }
 }
 
@@ -213,8 +255,12 @@ mod tests {
             for key in (0..900).step_by(37) {
                 assert_eq!(map.get(&key), model.get(&key));
                 assert!(map.iter_from(&key).eq(model.range(key..)));
+                assert!(map.iter_back(|it| *it < key).eq(model.range(..key).rev()));
             }
             let differs = |key: &u16| copied.get(key) != model.get(key);
+            let changes = Vec::from_iter(map.changes_since(&copy).map(|(key, value)| (*key, value)));
+            assert_eq!(changes, Vec::from_iter((0..900).filter(differs).map(|key| (key, model.get(&key)))));
+            assert_eq!(map == copy, model == copied);
             let unshared: BTreeSet<_> = map.iter_unshared(&copy).map(|(key, _)| *key).collect();
             assert!(model.keys().filter(|key| differs(key)).all(|key| unshared.contains(key)));
             assert!(map.chunks.iter().all(|chunk| !chunk.is_empty() && chunk.len() <= CHUNK_MAX));

@@ -59,28 +59,28 @@ impl QuotaKey {
 }
 
 impl Limits {
-    /// Takes the limits of one key from the quotas in the metadata. An entity has names by type (`user`, `client-id`), with `None` for the
-    /// default of a type. Entities of other types are ignored.
-    pub fn new<'a>(
+    /// Takes the limits of one key from changed quotas in the metadata; an entity whose quotas lack the key loses its limit. An entity
+    /// has names by type (`user`, `client-id`), with `None` for the default of a type. Entities of other types are ignored.
+    pub fn update<'a>(
+        &mut self,
         key: QuotaKey,
-        quotas: impl Iterator<Item = (&'a BTreeMap<String, Option<String>>, &'a BTreeMap<String, f64>)>,
-    ) -> Self {
-        let mut limits = Self::default();
-        for (entity, values) in quotas {
-            let is_known = entity.keys().all(|kind| kind == "user" || kind == "client-id");
-            let (Some(bound), true) = (values.get(key.as_str()), is_known) else { continue };
-            let user = match entity.get("user") {
-                None => &mut limits.without_user,
-                Some(None) => &mut limits.default_user,
-                Some(Some(name)) => limits.users.entry(name.as_str().into()).or_default(),
-            };
-            match entity.get("client-id") {
-                None => user.all_clients = Some(*bound),
-                Some(None) => user.default_client = Some(*bound),
-                Some(Some(id)) => _ = user.clients.insert(id.as_str().into(), *bound),
+        changes: impl Iterator<Item = (&'a BTreeMap<String, Option<String>>, &'a BTreeMap<String, f64>)>,
+    ) {
+        let is_known = |kind: &String| kind == "user" || kind == "client-id";
+        for (entity, values) in changes.filter(|(entity, _)| entity.keys().all(is_known)) {
+            let (client_id, bound) = (entity.get("client-id"), values.get(key.as_str()).copied());
+            match entity.get("user") {
+                None => self.without_user.set(client_id, bound),
+                Some(None) => self.default_user.set(client_id, bound),
+                Some(Some(name)) => {
+                    let user = self.users.entry(name.as_str().into()).or_default();
+                    user.set(client_id, bound);
+                    if *user == UserLimits::default() {
+                        self.users.remove(name.as_str());
+                    }
+                }
             }
         }
-        limits
     }
 
     /// Whether nobody is limited.
@@ -108,6 +108,15 @@ impl Limits {
 }
 
 impl UserLimits {
+    fn set(&mut self, client_id: Option<&Option<String>>, bound: Option<f64>) {
+        match (client_id, bound) {
+            (None, _) => self.all_clients = bound,
+            (Some(None), _) => self.default_client = bound,
+            (Some(Some(id)), Some(bound)) => _ = self.clients.insert(id.as_str().into(), bound),
+            (Some(Some(id)), None) => _ = self.clients.remove(id.as_str()),
+        }
+    }
+
     fn of_client(&self, client_id: &str) -> Option<f64> {
         match client_id {
             // A client without an id has no limit by its id, not even the default.
@@ -123,6 +132,10 @@ pub(crate) mod tests {
 
     /// Limits on producers: user, client id (`*` is the default, an empty text omits the type) and bound.
     pub(crate) fn limits(entities: &[(&str, &str, f64)]) -> Limits {
+        updated(Limits::default(), QuotaKey::Producer, entities)
+    }
+
+    fn updated(mut limits: Limits, key: QuotaKey, entities: &[(&str, &str, f64)]) -> Limits {
         let named = |name: &str| (name != "*").then(|| name.to_owned());
         let quotas: Vec<_> = entities
             .iter()
@@ -134,7 +147,8 @@ pub(crate) mod tests {
                 (entity, BTreeMap::from([("producer_byte_rate".to_owned(), *bound)]))
             })
             .collect();
-        Limits::new(QuotaKey::Producer, quotas.iter().map(|(entity, values)| (entity, values)))
+        limits.update(key, quotas.iter().map(|(entity, values)| (entity, values)));
+        limits
     }
 
     fn check(limits: &Limits, client: (&str, &str), expect: Option<(&str, &str, f64)>) {
@@ -168,6 +182,9 @@ pub(crate) mod tests {
         ];
         for (first, expect) in expected.into_iter().enumerate() {
             check(&limits(&entities[first..]), ("ann", "app"), Some(expect));
+            // These quotas lack the key, so their entities lose their limits.
+            let rest = updated(limits(&entities), QuotaKey::Consumer, &entities[..=first]);
+            assert_eq!(rest, limits(&entities[first + 1..]));
         }
         check(&limits(&[]), ("ann", "app"), None);
         assert!(limits(&[]).is_empty() && !limits(&entities).is_empty());
@@ -194,6 +211,8 @@ pub(crate) mod tests {
         let address = BTreeMap::from([("ip".to_owned(), None)]);
         let user = BTreeMap::from([("user".to_owned(), None)]);
         let quotas = [(&address, &quotas), (&user, &quotas)];
-        assert!(Limits::new(QuotaKey::Consumer, quotas.into_iter()).is_empty());
+        let mut limits = Limits::default();
+        limits.update(QuotaKey::Consumer, quotas.into_iter());
+        assert!(limits.is_empty());
     }
 }

@@ -32,7 +32,7 @@ pub struct RateQuota {
 }
 
 impl RateQuota {
-    /// A quota without limits, until [`Self::set_limits`] gives it some. No client has to wait longer than `wait_max` at a time.
+    /// A quota without limits, until [`Self::limits_mut`] gives it some. No client has to wait longer than `wait_max` at a time.
     pub fn new(windows: SampleWindows, wait_max: Duration) -> Self {
         Self { windows, wait_max, limits: Limits::default(), rates: Meters::default() }
     }
@@ -43,9 +43,9 @@ impl RateQuota {
         Self::new(windows, windows.size)
     }
 
-    /// Replaces the limits. What was measured before counts.
-    pub fn set_limits(&mut self, limits: Limits) {
-        self.limits = limits;
+    /// The limits, to change them. What was measured before counts.
+    pub fn limits_mut(&mut self) -> &mut Limits {
+        &mut self.limits
     }
 
     /// Whether nobody is limited.
@@ -117,7 +117,7 @@ mod tests {
 
     fn quota(entities: &[(&str, &str, f64)]) -> RateQuota {
         let mut quota = RateQuota::new(SampleWindows::default(), Duration::MAX);
-        quota.set_limits(limits(entities));
+        *quota.limits_mut() = limits(entities);
         quota
     }
 
@@ -145,9 +145,9 @@ mod tests {
     fn another_limit_applies_to_what_was_measured_before() {
         let mut quota = quota(&[("ann", "", 1e9)]);
         assert_eq!(quota.record(ann(""), 2_000.0, Duration::ZERO), Duration::ZERO);
-        quota.set_limits(limits(&[("ann", "", 100.0)]));
+        *quota.limits_mut() = limits(&[("ann", "", 100.0)]);
         assert_eq!(quota.record(ann(""), 0.0, Duration::ZERO), Duration::from_secs(10));
-        quota.set_limits(Limits::default());
+        *quota.limits_mut() = Limits::default();
         assert_eq!(quota.record(ann(""), 0.0, Duration::ZERO), Duration::ZERO);
         assert!(quota.is_unlimited());
     }
@@ -166,7 +166,7 @@ mod tests {
     #[test]
     fn no_wait_is_longer_than_the_longest() {
         let mut quota = RateQuota::new(SampleWindows::default(), Duration::from_secs(1));
-        quota.set_limits(limits(&[("ann", "", 1.0)]));
+        *quota.limits_mut() = limits(&[("ann", "", 1.0)]);
         assert_eq!(quota.record(ann(""), 1e18, Duration::ZERO), Duration::from_secs(1));
     }
 

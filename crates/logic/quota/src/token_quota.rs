@@ -25,14 +25,14 @@ pub struct Exhausted {
 }
 
 impl TokenQuota {
-    /// A quota without limits, until [`Self::set_limits`] gives it some.
+    /// A quota without limits, until [`Self::limits_mut`] gives it some.
     pub fn new(windows: SampleWindows) -> Self {
         Self { windows, limits: Limits::default(), buckets: Meters::default() }
     }
 
-    /// Replaces the limits. What was used before counts.
-    pub fn set_limits(&mut self, limits: Limits) {
-        self.limits = limits;
+    /// The limits, to change them. What was used before counts.
+    pub fn limits_mut(&mut self) -> &mut Limits {
+        &mut self.limits
     }
 
     /// Uses credit of a client that is told to wait, and returns how long: zero if it had enough.
@@ -76,7 +76,7 @@ mod tests {
     /// 2 a second, over 11 windows of a second.
     fn quota() -> TokenQuota {
         let mut quota = TokenQuota::new(SampleWindows::default());
-        quota.set_limits(limits(&[("ann", "", 2.0)]));
+        *quota.limits_mut() = limits(&[("ann", "", 2.0)]);
         quota
     }
 

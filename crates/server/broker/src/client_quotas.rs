@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use metadata::ClientQuotasImage;
-use quota::{Client, Limits, QuotaKey, RateQuota, Usage};
+use quota::{Client, QuotaKey, RateQuota, Usage};
 use tokio::time::Instant;
 use types::{Mutex, SampleWindows};
 
@@ -47,17 +47,18 @@ impl ClientQuotas {
         }
     }
 
-    /// Replaces the limits by those in the metadata.
-    pub(crate) fn apply(&self, image: &ClientQuotasImage) {
+    /// Changes the limits from those of `before` to those of `image`.
+    pub(crate) fn apply(&self, before: &ClientQuotasImage, image: &ClientQuotasImage) {
+        let changes = Vec::from_iter(image.changes_since(before));
         let mut is_limited = false;
         for (key, quota) in [
             (QuotaKey::Producer, &self.producer),
             (QuotaKey::Consumer, &self.consumer),
             (QuotaKey::Request, &self.request),
         ] {
-            let limits = Limits::new(key, image.iter());
-            is_limited |= !limits.is_empty();
-            quota.lock().set_limits(limits);
+            let mut quota = quota.lock();
+            quota.limits_mut().update(key, changes.iter().copied());
+            is_limited |= !quota.is_unlimited();
         }
         self.is_limited.store(is_limited, Ordering::Relaxed);
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use controller::ControllerError;
 use metadata::ClientQuotasImage;
-use quota::{Client, Limits, QuotaKey, TokenQuota};
+use quota::{Client, QuotaKey, TokenQuota};
 use tokio::time::Instant;
 use types::{Mutex, SampleWindows};
 
@@ -48,10 +48,8 @@ impl MutationQuotas {
         is_strict: bool,
     ) -> Payer {
         let state = &mut *self.state.lock();
-        if state.limits_of != *quotas {
-            state.quota.set_limits(Limits::new(QuotaKey::ControllerMutation, quotas.iter()));
-            state.limits_of = quotas.clone();
-        }
+        state.quota.limits_mut().update(QuotaKey::ControllerMutation, quotas.changes_since(&state.limits_of));
+        state.limits_of = quotas.clone();
         Payer {
             quotas: Arc::clone(self),
             user: client.user.to_owned(),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use metadata::ClientQuotasImage;
-use quota::{Client, Limits, QuotaKey, RateQuota};
+use quota::{Client, QuotaKey, RateQuota};
 use tokio::time::Instant;
 use types::{Mutex, SampleWindows};
 
@@ -31,10 +31,8 @@ impl RequestQuota {
     /// has to wait.
     pub(crate) fn record(&self, quotas: &ClientQuotasImage, client: Client<'_>, time: Duration) -> Duration {
         let state = &mut *self.state.lock();
-        if state.limits_of != *quotas {
-            state.quota.set_limits(Limits::new(QuotaKey::Request, quotas.iter()));
-            state.limits_of = quotas.clone();
-        }
+        state.quota.limits_mut().update(QuotaKey::Request, quotas.changes_since(&state.limits_of));
+        state.limits_of = quotas.clone();
         state.quota.record_time(client, time, self.started_at.elapsed())
     }
 }

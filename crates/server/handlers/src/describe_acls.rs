@@ -47,7 +47,7 @@ fn filter(body: DescribeAclsRequest) -> AclFilter {
 /// What the filter takes, by resource.
 fn resources(image: &MetadataImage, filter: &AclFilter) -> Vec<DescribeAclsResource> {
     let mut resources: BTreeMap<_, Vec<AclDescription>> = BTreeMap::new();
-    for (_, acl) in image.acls.iter().filter(|(_, acl)| filter.matches(acl)) {
+    for (_, acl) in image.acls.matching(filter) {
         let Acl { resource_type, resource_name, pattern_type, principal, host, operation, permission_type } =
             acl;
         resources.entry((resource_type, resource_name, pattern_type)).or_default().push(AclDescription {

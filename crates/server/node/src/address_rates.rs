@@ -13,13 +13,13 @@ use tokio::sync::watch;
 const IP: &str = "ip";
 const KEY: &str = "connection_creation_rate";
 
-/// Updates the server's rates each time the quotas change. Never returns.
+/// Updates the server's rates each time the quotas of addresses change. Never returns.
 pub(super) async fn follow(server: &Server, mut images: watch::Receiver<Arc<MetadataImage>>) -> Infallible {
     let mut applied = ClientQuotasImage::default();
     loop {
         let quotas = images.borrow_and_update().client_quotas.clone();
-        if quotas != applied {
-            applied = quotas.clone();
+        let before = std::mem::replace(&mut applied, quotas.clone());
+        if quotas.changes_since(&before).any(|(entity, _)| entity.contains_key(IP)) {
             let names_hosts = quotas.iter().any(|(entity, _)| {
                 entity.get(IP).and_then(Option::as_deref).is_some_and(|name| name.parse::<IpAddr>().is_err())
             });

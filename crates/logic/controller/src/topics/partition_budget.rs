@@ -27,7 +27,7 @@ pub(super) struct PartitionBudget<'a> {
 
 impl Controller {
     pub(super) fn partition_budget(&self) -> PartitionBudget<'_> {
-        let present = self.image().topics.iter_by_id().map(|topic| topic.partitions.len()).sum();
+        let present = self.image().topics.partition_count();
         PartitionBudget { limit: &self.settings.partition_limit, present }
     }
 }

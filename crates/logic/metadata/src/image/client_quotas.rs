@@ -6,6 +6,7 @@ use std::sync::Arc;
 use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
 
 use crate::MetadataRecord;
+use crate::chunked_map::ChunkedMap;
 
 /// The entity of a quota: names by type (`user`, `client-id`, `ip`); `None` is the default of that type.
 pub type ClientQuotaEntity = BTreeMap<String, Option<String>>;
@@ -26,18 +27,27 @@ static NO_QUOTAS: BTreeMap<String, f64> = BTreeMap::new();
 /// The quotas of every entity that has one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClientQuotasImage {
-    entities: Arc<BTreeMap<ClientQuotaEntity, BTreeMap<String, f64>>>,
+    entities: ChunkedMap<Arc<ClientQuotaEntity>, Arc<BTreeMap<String, f64>>>,
 }
 
 impl ClientQuotasImage {
     /// Every entity and its quotas by key, such as `producer_byte_rate`.
     pub fn iter(&self) -> impl Iterator<Item = (&ClientQuotaEntity, &BTreeMap<String, f64>)> {
-        self.entities.iter()
+        self.entities.iter().map(|(entity, quotas)| (&**entity, &**quotas))
+    }
+
+    /// The entities whose quotas are not the same as in `before`, with their present quotas, which may be none.
+    pub fn changes_since<'a>(
+        &'a self,
+        before: &'a Self,
+    ) -> impl Iterator<Item = (&'a ClientQuotaEntity, &'a BTreeMap<String, f64>)> {
+        let changes = self.entities.changes_since(&before.entities);
+        changes.map(|(entity, quotas)| (&**entity, quotas.map_or(&NO_QUOTAS, Arc::as_ref)))
     }
 
     /// The quotas of an entity by key; empty if it has none.
     pub fn of(&self, entity: &ClientQuotaEntity) -> &BTreeMap<String, f64> {
-        self.entities.get(entity).unwrap_or(&NO_QUOTAS)
+        self.entities.get(entity).map_or(&NO_QUOTAS, Arc::as_ref)
     }
 
     /// The entities with every type that `filter` names, with matching names, and their quotas. `strict`: and with no
@@ -63,15 +73,16 @@ impl ClientQuotasImage {
     pub(super) fn set(&mut self, record: &ClientQuotaRecord) {
         let entity: ClientQuotaEntity =
             record.entity.iter().map(|part| (part.entity_type.clone(), part.entity_name.clone())).collect();
-        let entities = Arc::make_mut(&mut self.entities);
-        let quotas = entities.entry(entity.clone()).or_default();
+        let mut quotas = self.of(&entity).clone();
         if record.remove {
             quotas.remove(&record.key);
         } else {
             quotas.insert(record.key.clone(), record.value);
         }
         if quotas.is_empty() {
-            entities.remove(&entity);
+            self.entities.remove(&entity);
+        } else {
+            self.entities.insert(Arc::new(entity), Arc::new(quotas));
         }
     }
 
@@ -135,6 +146,18 @@ mod tests {
         check(&[("user", Any), ("client-id", Any)], true, &[app]);
         check(&[("client-id", Default)], false, &[]);
         check(&[], true, &[]);
+    }
+
+    #[test]
+    fn only_changed_and_removed_entities_are_changes() {
+        let (before, mut after) = (image(), image());
+        let [ann, default] = [Some("ann"), None].map(|name| entity(&[("user", name)]));
+        for (entity, remove) in [(&ann, false), (&default, true)] {
+            let MetadataRecord::ClientQuota(record) = record(entity, "rate", 2.0) else { unreachable!() };
+            after.set(&ClientQuotaRecord { remove, ..record });
+        }
+        let changes = after.changes_since(&before).map(|(entity, quotas)| (entity, quotas.get("rate")));
+        assert_eq!(Vec::from_iter(changes), [(&default, None), (&ann, Some(&2.0))]);
     }
 
     #[test]

@@ -105,13 +105,7 @@ impl ConfigsImage {
 
     /// The resources whose settings are not the same as in `before`.
     pub fn changed_since<'a>(&'a self, before: &'a Self) -> impl Iterator<Item = &'a ConfigResource> {
-        let changed = self.resources.iter_unshared(&before.resources).filter(|(resource, settings)| {
-            let old = before.resources.get(*resource);
-            !old.is_some_and(|old| Arc::ptr_eq(old, settings) || old == *settings)
-        });
-        let gone = before.resources.iter_unshared(&self.resources);
-        let gone = gone.filter(|(resource, _)| !self.resources.contains_key(*resource));
-        changed.chain(gone).map(|(resource, _)| resource)
+        self.resources.changes_since(&before.resources).map(|(resource, _)| resource)
     }
 
     pub(super) fn set(&mut self, record: &ConfigRecord) {

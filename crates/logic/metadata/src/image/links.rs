@@ -56,11 +56,7 @@ impl LinksImage {
 
     /// The topics whose records as mirrors are not the same as in `before`.
     pub fn changed_since<'a>(&'a self, before: &'a Self) -> impl Iterator<Item = Uuid> {
-        let unshared = self.mirrors.iter_unshared(&before.mirrors);
-        let changed = unshared.filter(|(id, mirror)| before.mirrors.get(*id) != Some(mirror));
-        let gone =
-            before.mirrors.iter_unshared(&self.mirrors).filter(|(id, _)| !self.mirrors.contains_key(*id));
-        changed.chain(gone).map(|(id, _)| *id)
+        self.mirrors.changes_since(&before.mirrors).map(|(id, _)| *id)
     }
 
     pub(super) fn put_link(&mut self, record: &LinkRecord) {

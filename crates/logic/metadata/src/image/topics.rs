@@ -46,12 +46,18 @@ pub struct TopicsImage {
     by_name: ChunkedMap<TopicName, Uuid>,
     /// Names with `.` or `_`, by their form in metrics.
     by_metric_name: ChunkedMap<(String, TopicName), ()>,
+    partition_count: usize,
 }
 
 impl TopicsImage {
     /// The number of topics.
     pub fn len(&self) -> usize {
         self.by_id.len()
+    }
+
+    /// The number of partitions of all topics.
+    pub fn partition_count(&self) -> usize {
+        self.partition_count
     }
 
     /// Whether there are no topics.
@@ -122,8 +128,9 @@ impl TopicsImage {
     /// Removes a topic and returns its name.
     pub(super) fn remove(&mut self, record: &RemoveTopicRecord) -> Result<TopicName, ReplayError> {
         let id = record.topic_id;
-        let name = self.by_id(id).ok_or(ReplayError::UnknownTopic { id })?.name.clone();
-        self.by_id.remove(&id);
+        let topic = self.by_id.remove(&id).ok_or(ReplayError::UnknownTopic { id })?;
+        let name = topic.name.clone();
+        self.partition_count -= topic.partitions.len();
         self.by_name.remove(&*name);
         if let Some(metric_name) = metric_name(&name) {
             self.by_metric_name.remove(&(metric_name, name.clone()));
@@ -134,7 +141,8 @@ impl TopicsImage {
     pub(super) fn put_partition(&mut self, record: &PartitionRecord) -> Result<(), ReplayError> {
         let partition = PartitionImage::from_record(record)?;
         let topic = self.topic_mut(record.topic_id)?;
-        topic.partitions.insert(PartitionIndex(record.partition_id), Arc::new(partition));
+        let replaced = topic.partitions.insert(PartitionIndex(record.partition_id), Arc::new(partition));
+        self.partition_count += usize::from(replaced.is_none());
         Ok(())
     }
 

@@ -31,9 +31,7 @@ pub(super) fn apply_origins(broker: &Broker, before: &MetadataImage, image: &Met
 
 /// Applies quotas, and the subscriptions to clients' metrics.
 pub(super) fn apply_to_clients(broker: &Broker, before: &MetadataImage, image: &MetadataImage) {
-    if before.client_quotas != image.client_quotas {
-        broker.client_quotas().apply(&image.client_quotas);
-    }
+    broker.client_quotas().apply(&before.client_quotas, &image.client_quotas);
     broker.client_telemetry().apply(&before.configs, &image.configs);
 }
 

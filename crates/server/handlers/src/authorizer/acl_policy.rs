@@ -29,13 +29,23 @@ pub struct AclPolicy {
     /// Without ACLs: whom the settings let do everything.
     settings: StandardAuthorizer,
     current: ArcSwap<StandardAuthorizer>,
-    /// The ACLs in `current`; `None` before the first image.
-    applied: Mutex<Option<AclsImage>>,
+    /// `None` before the first image.
+    applied: Mutex<Option<Applied>>,
     /// The nodes of the last image, and those of them that the log has named for not reading each source of groups.
     nodes: Mutex<(ClusterImage, [Option<String>; 2])>,
     /// Whether there are ACLs for groups, and some node has a source of groups.
     uses_groups: AtomicBool,
     logged: Mutex<(Instant, BTreeSet<String>)>,
+}
+
+/// Requests read the current authorizer without a lock, so it cannot change. Two take turns instead: a copy for each change would cost
+/// time in proportion to the number of ACLs.
+#[derive(Debug)]
+struct Applied {
+    /// The ACLs of the current authorizer.
+    acls: AclsImage,
+    /// The authorizer before it, with its ACLs.
+    previous: Option<(Arc<StandardAuthorizer>, AclsImage)>,
 }
 
 impl AclPolicy {
@@ -56,18 +66,23 @@ impl AclPolicy {
     pub fn apply(&self, image: &MetadataImage) {
         let mut applied = self.applied.lock();
         // Most changes of the metadata are about something else.
-        let has_same_acls = applied.as_ref() == Some(&image.acls);
+        let has_same_acls = applied.as_ref().is_some_and(|it| it.acls == image.acls);
         self.follow_nodes(image, has_same_acls);
         if has_same_acls {
             return;
         }
-        let mut authorizer = match &*applied {
-            None => self.settings.clone(),
-            Some(_) => StandardAuthorizer::clone(&self.current.load()),
+        let (mut authorizer, acls) = match applied.take() {
+            None => (Arc::new(self.settings.clone()), None),
+            Some(Applied { acls, previous: None }) => (self.current.load_full(), Some(acls)),
+            // It takes the same steps as the current one, so that both name the same ACL for a decision.
+            Some(Applied { acls, previous: Some((mut previous, older)) }) => {
+                acls.update(&older, Arc::make_mut(&mut previous));
+                (previous, Some(acls))
+            }
         };
-        image.acls.update(&applied.take().unwrap_or_default(), &mut authorizer);
-        self.current.store(Arc::new(authorizer));
-        *applied = Some(image.acls.clone());
+        image.acls.update(&acls.clone().unwrap_or_default(), Arc::make_mut(&mut authorizer));
+        let replaced = self.current.swap(authorizer);
+        *applied = Some(Applied { acls: image.acls.clone(), previous: acls.map(|acls| (replaced, acls)) });
     }
 
     /// Notes whether the cluster uses groups, and names the nodes that lack a setting for them.
@@ -220,6 +235,23 @@ impl AccessPolicy for AclPolicy {
 mod tests {
     use super::*;
     use crate::Authorizer;
+
+    #[test]
+    fn two_authorizers_take_turns_and_a_reader_keeps_its_acls() {
+        let (policy, mut image) = (AclPolicy::new(Vec::new(), IfNoAcl::Deny), MetadataImage::default());
+        let mut add = |id| {
+            let acl = metadata::acl_of_record(&Default::default());
+            image.replay(&metadata::acl_record(types::Uuid::from_bytes([id; 16]), &acl).into()).unwrap();
+            policy.apply(&image);
+            assert_eq!(policy.current.load().len(), usize::from(id));
+            Arc::as_ptr(&policy.current.load())
+        };
+        let used = Vec::from_iter((1..=20).map(&mut add));
+        assert!(used.windows(3).all(|it| it[0] == it[2]), "no authorizer is copied");
+        let reader = policy.current.load_full();
+        (21..25).for_each(|id| _ = add(id));
+        assert_eq!(reader.len(), 20);
+    }
 
     #[test]
     fn an_acl_for_everybody_makes_nobody_a_node() {

@@ -45,13 +45,11 @@ impl ScramUsers {
 
 impl Known {
     fn new(image: ScramImage) -> Self {
-        let record_of = |(user, mechanism)| image.get(mechanism, user);
-        let users = || image.users().map(|(mechanism, user)| (user, mechanism));
-        let iterations = users().filter_map(record_of);
-        let iterations = iterations.filter_map(|it| Some((it.mechanism, u32::try_from(it.iterations).ok()?)));
+        let iterations = image.iterations();
+        let iterations = iterations.filter_map(|(mechanism, it)| Some((mechanism, u32::try_from(it).ok()?)));
         let iterations = iterations.collect();
         // The keys of two users, which seldom change: every node has them, and a user can know only its own.
-        let two = users().min().into_iter().chain(users().max()).filter_map(record_of);
+        let two = image.first_and_last().into_iter().flatten();
         let decoy_secret = two.flat_map(|record| record.server_key.to_vec()).collect();
         Self { iterations, decoy_secret, image }
     }
