@@ -31,4 +31,5 @@ pub use server::{
     Commit, ConnectionId, DestinationReport, Limits, Need, Opening, Outages, Outgoing, Place, Position,
     Right, Sending, Server, SubscriptionReport, Ticket, TopicFacts, Totals, Written,
 };
+pub use store::Extent;
 pub use store::records::StateRecord;

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use amqp_model::{Message, Place, Record, Server, Stored};
+use amqp_model::{Extent, Message, Place, Record, Server, Stored};
 use client::admin::Admin;
 use client::consumer::PartitionRecords;
 use client::{AutoCreate, ClientError, ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
@@ -110,8 +110,10 @@ impl Fetcher {
                 Offset(it.offset),
             )
         }));
+        // A broker always returns the first batch.
+        let bytes = if places.iter().all(|it| it.extent == Extent::OneMessage) { 1 } else { FETCH_BYTES };
         let answer = async {
-            timeout(ANSWER_TIME, self.admin.fetch_once(leader?, &asked, FETCH_BYTES, wait)).await.ok()?.ok()
+            timeout(ANSWER_TIME, self.admin.fetch_once(leader?, &asked, bytes, wait)).await.ok()?.ok()
         }
         .await;
         let mut fetched = Fetched { has_failed: answer.is_none(), has_records: false };
@@ -141,8 +143,9 @@ impl Fetcher {
         records: &PartitionRecords,
     ) -> Result<(Vec<(i64, Message)>, i64), ClientError> {
         let (mut messages, mut weight) = (Vec::new(), 0);
+        let weight_max = if place.extent == Extent::OneMessage { 1 } else { DECODED_BYTES_MAX };
         let cut = records.for_each(|view| {
-            if weight >= DECODED_BYTES_MAX {
+            if weight >= weight_max {
                 return ControlFlow::Break(view.offset.0);
             }
             let headers =

@@ -184,6 +184,11 @@ impl Message {
         self.properties().map_or(Value::Null, |properties| properties.value(at))
     }
 
+    /// `JMSCorrelationID`.
+    pub(crate) fn correlation_id(&self) -> Option<std::borrow::Cow<'_, str>> {
+        id_text(self.property(field::CORRELATION_ID))
+    }
+
     /// The content of its first section of the body.
     pub(crate) fn body(&self) -> Value<'_> {
         self.section(&self.body)

@@ -6,12 +6,15 @@ mod parser;
 mod selector_test;
 mod tokens;
 
+use crate::address::hash;
 use crate::error::{Condition, Error};
 use crate::message::Message;
 use parser::Expression;
 use tokens::Token;
 
 const TEXT_BYTES_MAX: usize = 32 << 10;
+/// Each id costs a look-up in the index whenever a view skips messages.
+const CORRELATION_IDS_MAX: usize = 100;
 /// Names with a value in ActiveMQ or Artemis, and without one here.
 const UNSUPPORTED: [&str; 6] =
     ["AMQAddress", "AMQSize", "JMSActiveMQBrokerInTime", "JMSDeliveryTime", "JMSDestination", "JMSReplyTo"];
@@ -21,6 +24,8 @@ const UNSUPPORTED: [&str; 6] =
 pub struct Selector {
     pub(crate) text: String,
     condition: Expression,
+    /// The hashes of a few correlation ids, if only messages with one of them can match.
+    pub(crate) correlation_ids: Option<Vec<u64>>,
 }
 
 impl Selector {
@@ -35,7 +40,9 @@ impl Selector {
             _ => tokens::split(text).and_then(parser::condition),
         };
         let invalid = |reason| Condition::InvalidField.because(format!("invalid selector: {reason}: {text}"));
-        Ok(Some(Self { text: text.to_owned(), condition: parsed.map_err(invalid)? }))
+        let condition = parsed.map_err(invalid)?;
+        let correlation_ids = correlation_ids(&condition).filter(|ids| ids.len() <= CORRELATION_IDS_MAX);
+        Ok(Some(Self { text: text.to_owned(), condition, correlation_ids }))
     }
 
     /// Rejects the selector of a new consumer if one of its names would never have a value. Stored selectors are not checked.
@@ -61,5 +68,24 @@ impl Selector {
             Condition::ResourceLimitExceeded
                 .because(format!("the selector takes too long for a message: {}", self.text))
         })
+    }
+}
+
+/// The hashes of the correlation ids without which a condition cannot be true.
+fn correlation_ids(condition: &Expression) -> Option<Vec<u64>> {
+    let is_id = |it: &Expression| matches!(it, Expression::Name(name) if name == "JMSCorrelationID");
+    match condition {
+        Expression::Compare("=", sides) => match &**sides {
+            [name, Expression::Text(id)] | [Expression::Text(id), name] if is_id(name) => {
+                Some(vec![hash(id)])
+            }
+            _ => None,
+        },
+        Expression::In(name, ids) if is_id(name) => Some(ids.iter().map(|id| hash(id)).collect()),
+        Expression::And(parts) => parts.iter().find_map(correlation_ids),
+        Expression::Or(parts) => {
+            Some(parts.iter().map(correlation_ids).collect::<Option<Vec<_>>>()?.concat())
+        }
+        _ => None,
     }
 }

@@ -259,7 +259,7 @@ impl Server {
         for Settlement { subscription, span, .. } in &unit.settlements {
             let Some(subscription) = self.subscriptions.get_mut(subscription) else { continue };
             subscription.burial_failure = Some(error.text.clone());
-            subscription.partitions[span.partition].taken.remove(span.offsets());
+            subscription.partitions[span.partition].give_back(span.offsets());
             subscription.views.iter_mut().for_each(|view| view.delay(*span, self.now_ms + BURIAL_PAUSE_MS));
             let notice = format!("a dead letter stays in {}: {error}", subscription.definition.destination);
             self.notice_once(notice);

@@ -129,14 +129,15 @@ impl Server {
             window_weight_max,
             now_ms: self.now_ms,
             expired: &mut subscription.counts.expired,
-            miss: &mut |partition, offset| missed.push((partition, offset)),
+            index_room: &mut self.upkeep.index_room,
+            miss: &mut |partition, offset, extent| missed.push((partition, offset, extent)),
         };
         if let Err(error) = view.fill(&destination.logs, &mut subscription.partitions, &mut reading) {
             view.consumers.clone().into_iter().for_each(|link| self.fail_link(link, &error));
             return false;
         }
-        for (partition, offset) in missed {
-            self.reads.want(subscription.destination, destination, partition, offset);
+        for (partition, offset, extent) in missed {
+            self.reads.want(subscription.destination, destination, partition, offset, extent);
         }
         true
     }

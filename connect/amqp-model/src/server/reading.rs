@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::Server;
 use crate::message::Message;
-use crate::store::{Destination, DestinationId, Slot};
+use crate::store::{Destination, DestinationId, Extent, Slot};
 
 const CACHE_BYTES_MAX: usize = 16 << 20;
 const CACHE_MS: i64 = 3000;
@@ -24,6 +24,7 @@ pub struct Place {
     pub topic_id: [u8; 16],
     pub partition: usize,
     pub offset: i64,
+    pub extent: Extent,
     destination: DestinationId,
 }
 
@@ -44,6 +45,7 @@ impl Place {
             topic_id: record.topic_id,
             partition,
             offset,
+            extent: Extent::Onward,
             destination: id,
         }
     }
@@ -57,6 +59,7 @@ impl Reads {
         destination: &mut Destination,
         partition: usize,
         offset: i64,
+        extent: Extent,
     ) {
         let log = &mut destination.logs[partition];
         if destination.owner.is_some()
@@ -65,7 +68,7 @@ impl Reads {
         } else if offset >= log.end {
             log.watched = Some(offset);
         } else if log.asked.insert(offset) {
-            self.waiting.push_back(Place::new(id, destination, partition, offset));
+            self.waiting.push_back(Place { extent, ..Place::new(id, destination, partition, offset) });
         }
     }
 }

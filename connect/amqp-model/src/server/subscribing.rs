@@ -205,6 +205,7 @@ impl Server {
         let queue = self.queue(destination);
         let mut partitions = self.subscriptions[&queue].partitions.clone();
         for progress in &mut partitions {
+            progress.correlations = None;
             std::mem::take(&mut progress.taken)
                 .within(0..i64::MAX)
                 .for_each(|taken| progress.done.add(taken));

@@ -13,14 +13,23 @@ const VIEW_IDLE_MS: i64 = 10_000;
 const SWEEP_MS: i64 = 60_000;
 /// A backlog up to this size is also read after each change, so that it counts only messages.
 const EXACT_BACKLOG_MAX: i64 = 1000;
+/// The messages in the indexes of correlation ids of all queues, each of about 32 bytes. Views read the others one by one.
+const INDEXED_MAX: usize = 2_000_000;
 
-#[derive(Default)]
 pub(super) struct Upkeep {
     round_ms: i64,
     /// As of the last round.
     pub(super) views: usize,
     /// At least the weight of the messages in temporary destinations.
     pub(super) temporary_weight: usize,
+    /// What is left of [`INDEXED_MAX`].
+    pub(super) index_room: usize,
+}
+
+impl Default for Upkeep {
+    fn default() -> Self {
+        Self { round_ms: 0, views: 0, temporary_weight: 0, index_room: INDEXED_MAX }
+    }
 }
 
 /// How far the subscriptions of a destination are.
@@ -94,6 +103,9 @@ impl Server {
             self.stirred.insert(*id);
         }
         self.upkeep.views = self.subscriptions.values().map(|it| it.views.len()).sum();
+        let partitions = self.subscriptions.values_mut().flat_map(|it| &mut it.partitions);
+        self.upkeep.index_room =
+            INDEXED_MAX.saturating_sub(partitions.map(|it| it.tend_correlations(self.now_ms)).sum());
         // The views that are left ask again.
         for log in self.destinations.values_mut().flat_map(|it| &mut it.logs) {
             (log.watched, log.is_stalled) = (None, false);

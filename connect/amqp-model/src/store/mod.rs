@@ -1,8 +1,9 @@
 //! What the server knows about messages.
 //!
 //! A [`Destination`] has a [`Log`] for each partition. A [`Subscription`] has its [`Progress`] in each of them, and a [`View`] for each
-//! selector of its consumers. Only views keep messages; all else is ranges of offsets.
+//! selector of its consumers. Only views keep messages; all else is offsets.
 
+mod correlations;
 mod groups;
 mod log;
 mod progress;
@@ -14,6 +15,7 @@ mod view;
 pub(crate) use log::{Destination, Log, Slot};
 pub(crate) use progress::Progress;
 pub(crate) use subscription::{Role, Subscription};
+pub use view::Extent;
 pub(crate) use view::{Candidate, Reading, View};
 
 macro_rules! ids {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use super::correlations::Correlations;
 use super::ranges::Ranges;
 use super::records::{PAGE_OFFSETS, PageRecord, PositionRecord};
 
@@ -20,6 +21,8 @@ pub(crate) struct Progress {
     failures: BTreeMap<i64, u32>,
     /// Messages that a view has read, by a time at which they have expired.
     expiring: BTreeMap<i64, Ranges>,
+    /// Only in a queue whose consumers select by correlation id.
+    pub(crate) correlations: Option<Box<Correlations>>,
     /// A successor marks the open messages before this offset.
     bound: i64,
     /// What the last commit has stored; its bound is never above the present one.
@@ -39,6 +42,24 @@ impl Progress {
     /// The end of the offsets from this one on that are done or taken.
     pub(crate) fn end_of_unavailable(&self, offset: i64) -> Option<i64> {
         self.done.end_of(offset).or_else(|| self.taken.end_of(offset))
+    }
+
+    /// Starts the index of correlation ids, or keeps it.
+    pub(crate) fn use_correlations(&mut self, now_ms: i64) {
+        self.correlations.get_or_insert_with(|| Box::new(Correlations::new(&self.done))).used_ms = now_ms;
+    }
+
+    /// Drops what the index of correlation ids no longer needs, and returns the number of its messages.
+    pub(crate) fn tend_correlations(&mut self, now_ms: i64) -> usize {
+        let count = self.correlations.as_mut().and_then(|it| it.tend(&self.done, now_ms));
+        self.correlations.take_if(|_| count.is_none());
+        count.unwrap_or(0)
+    }
+
+    /// Ends a delivery. Any view reads the message again, because it may have expired in the meantime.
+    pub(crate) fn give_back(&mut self, offsets: Range<i64>) {
+        self.correlations.iter_mut().for_each(|it| it.forget(offsets.clone()));
+        self.taken.remove(offsets);
     }
 
     pub(crate) fn failures(&self, offset: i64) -> u32 {
@@ -68,6 +89,7 @@ impl Progress {
     /// Counts these offsets as done in the next commit. [`Self::finish`] or [`Self::take_back`] follows.
     pub(crate) fn finish_on_trial(&mut self, offsets: Range<i64>) {
         self.done.add(offsets.clone());
+        self.correlations.iter_mut().for_each(|it| it.finish(offsets.clone()));
         self.change(offsets);
     }
 
@@ -75,6 +97,7 @@ impl Progress {
         // Pages before the first open offset were not stored.
         let end = offsets.end.max(self.first_open());
         self.done.remove(offsets.clone());
+        self.correlations.iter_mut().for_each(|it| it.forget(offsets.clone()));
         self.change(offsets.start..end);
     }
 
@@ -211,6 +234,7 @@ impl Progress {
         self.marked.remove(log_end..i64::MAX);
         self.failures.split_off(&log_end);
         self.expiring.clear();
+        self.correlations = None;
         if is_cut {
             self.change_all();
         }

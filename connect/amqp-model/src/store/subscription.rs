@@ -73,7 +73,7 @@ impl Subscription {
 
     /// Offers a message again.
     pub(crate) fn give_back(&mut self, span: Span) {
-        self.partitions[span.partition].taken.remove(span.offsets());
+        self.partitions[span.partition].give_back(span.offsets());
         self.views.iter_mut().for_each(|view| view.read_again(span));
     }
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::groups::Groups;
 use super::ranges::Ranges;
 use super::{LinkId, Log, Progress, Role, Span};
-use crate::address::Kind;
+use crate::address::{Kind, hash};
 use crate::error::Error;
 use crate::message::Message;
 use crate::selector::Selector;
@@ -47,12 +47,21 @@ pub(crate) struct View {
     last_delayed: Option<(i64, Span)>,
     /// What all present consumers have refused.
     pub(crate) parked: Vec<Span>,
-    offsets_read: u64,
+    pub(crate) offsets_read: u64,
     /// Of its selector, since the last tick.
     steps: i64,
     pub(crate) used_ms: i64,
     /// When it last read something.
     pub(crate) advanced_ms: i64,
+}
+
+/// How much a view needs from an offset on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// Only the message there: the view skips its neighbours.
+    OneMessage,
+    /// As much as a fetch returns.
+    Onward,
 }
 
 /// What a view needs to know to read.
@@ -63,8 +72,10 @@ pub(crate) struct Reading<'a> {
     pub(crate) now_ms: i64,
     /// Counts the messages that have expired before they were read.
     pub(crate) expired: &'a mut u64,
-    /// Gets the partition and the offset of a record that is not in memory.
-    pub(crate) miss: &'a mut dyn FnMut(usize, i64),
+    /// How many more messages the indexes of correlation ids may list.
+    pub(crate) index_room: &'a mut usize,
+    /// Gets the partition and the offset of a record that is not in memory, and how much to fetch there.
+    pub(crate) miss: &'a mut dyn FnMut(usize, i64, Extent),
 }
 
 impl View {
@@ -86,6 +97,9 @@ impl View {
             self.unread.push(Ranges::default());
             self.unread.last_mut().into_iter().for_each(|all| all.add(0..i64::MAX));
         }
+        if reading.role == Role::Queue && self.correlation_ids().is_some() {
+            partitions.iter_mut().for_each(|it| it.use_correlations(reading.now_ms));
+        }
         let (first, before) = (self.offsets_read as usize, self.offsets_read);
         let partitions_in_turn = (0..logs.len()).map(|at| (first + at) % logs.len());
         let mut turns = VecDeque::from_iter(partitions_in_turn.filter(|at| !logs[*at].is_pending));
@@ -101,7 +115,13 @@ impl View {
                 }
                 let Some(slot) = logs[partition].at(start) else {
                     if self.window_weight <= reading.window_weight_max / 2 {
-                        (reading.miss)(partition, start);
+                        let index = partitions[partition].correlations.as_ref().zip(self.correlation_ids());
+                        let is_isolated = index.is_some_and(|(index, ids)| index.is_isolated(start, ids));
+                        (reading.miss)(
+                            partition,
+                            start,
+                            if is_isolated { Extent::OneMessage } else { Extent::Onward },
+                        );
                     }
                     continue 'turns;
                 };
@@ -123,10 +143,16 @@ impl View {
         self.groups.weight() >= window_weight_max
     }
 
+    fn correlation_ids(&self) -> Option<&[u64]> {
+        self.selector.as_ref()?.correlation_ids.as_deref()
+    }
+
     fn next_unread(&mut self, partition: usize, progress: &Progress) -> i64 {
         loop {
             let start = self.unread[partition].from(0).map_or(i64::MAX, |range| range.start);
-            match progress.end_of_unavailable(start) {
+            let index = progress.correlations.as_ref().zip(self.correlation_ids());
+            let of_others = index.and_then(|(index, ids)| index.end_of_others(start, ids));
+            match of_others.or_else(|| progress.end_of_unavailable(start)) {
                 Some(end) => self.unread[partition].remove(start..end),
                 None => return start,
             }
@@ -147,11 +173,13 @@ impl View {
             progress.finish(span.offsets());
             return Ok(());
         };
-        // So the backlog of a queue without consumers, such as one of dead letters, counts no markers, and neither does expiry.
+        let is_indexed = progress.correlations.is_some() && self.correlation_ids().is_some();
+        // So the backlog of a queue without consumers, such as one of dead letters, counts no markers. Neither do expiry and the index.
         let markers = span.start + 1..span.end;
         if !markers.is_empty()
             && (self.consumers.is_empty()
                 || message.expires_ms.is_some()
+                || is_indexed
                 || progress.done.contains(markers.start))
         {
             span.end = markers.start;
@@ -169,6 +197,9 @@ impl View {
             return Ok(());
         } else if let Some(expires_ms) = message.expires_ms {
             progress.expire_later(span.start, expires_ms, reading.now_ms);
+        }
+        if let Some(index) = progress.correlations.as_mut().filter(|_| is_indexed) {
+            index.add(span.start, message.correlation_id().as_deref().map(hash), reading.index_room);
         }
         if is_wanted && message.due_ms > reading.now_ms {
             self.delay(span, message.due_ms);

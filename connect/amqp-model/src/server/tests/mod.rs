@@ -5,6 +5,7 @@ mod full_queues;
 mod groups;
 mod outages;
 mod rejections;
+mod replies;
 mod semantics;
 mod stops;
 
@@ -356,7 +357,7 @@ impl World {
 
     fn fetch(&mut self) {
         for place in self.server.next_read().into_iter().chain(self.server.watched()) {
-            let count = 1 + self.below(9);
+            let count = if place.extent == crate::Extent::OneMessage { 1 } else { 1 + self.below(9) };
             let log = self.brokers.logs[&(place.topic.clone(), place.partition)]
                 .iter()
                 .zip(0..)
