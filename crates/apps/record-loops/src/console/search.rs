@@ -60,6 +60,8 @@ struct PartitionSearch {
     /// search in this partition.
     matched: VecDeque<Found>,
     window_bytes: u64,
+    /// Whether a record of the current window has been read; used only if the newest records come first.
+    is_begun: bool,
 }
 
 impl Search {
@@ -75,6 +77,7 @@ impl Search {
             rank: i64::MIN,
             matched: VecDeque::new(),
             window_bytes: 0,
+            is_begun: false,
         };
         let partitions = ranges.into_iter().map(|(partition, range)| (partition, state(range))).collect();
         Self { order, limit, partitions, best: BTreeMap::new(), offsets, read: (0, 0) }
@@ -104,6 +107,7 @@ impl Search {
             }
             Order::Newest => {
                 state.window_bytes += bytes as u64;
+                state.is_begun = true;
                 state.matched.extend(matched);
                 if state.matched.len() > self.limit + 1 {
                     state.matched.pop_front();
@@ -120,6 +124,7 @@ impl Search {
             return;
         };
         state.left.end = state.window(self.order).start;
+        state.is_begun = false;
         state.width = match std::mem::take(&mut state.window_bytes) / WINDOW_BYTES {
             0 => state.width.saturating_mul(4),
             1..4 => state.width,
@@ -156,6 +161,12 @@ impl Search {
     /// Whether no further record can be on the page.
     pub fn is_complete(&self) -> bool {
         !self.partitions.values().any(PartitionSearch::is_open)
+    }
+
+    /// Whether the next page would read records again if the search stopped now. With the newest records first, a window counts only when
+    /// it has been read to its end.
+    pub fn is_within_window(&self) -> bool {
+        self.partitions.values().any(|state| state.is_open() && state.is_begun)
     }
 
     /// The ranges that are left for further pages.
@@ -216,6 +227,30 @@ mod tests {
             ranges = search.rest();
         }
         pages
+    }
+
+    #[test]
+    fn pages_that_stop_between_windows_read_each_record_once() {
+        for order in [Order::Oldest, Order::Newest] {
+            let (mut ranges, mut read) = (Ranges::from([(0, 0..30_000), (1, 0..20_000)]), 0);
+            while !ranges.is_empty() {
+                let mut search = Search::new(ranges, order, 50);
+                let goes_on = |search: &Search| search.read.0 < 1000 || search.is_within_window();
+                'page: while !search.is_complete() {
+                    for (partition, window) in search.windows() {
+                        for offset in window {
+                            if !goes_on(&search) {
+                                break 'page;
+                            }
+                            search.take(partition, offset, 1, None);
+                        }
+                        search.finish(partition);
+                    }
+                }
+                (ranges, read) = (search.rest(), read + search.read.0);
+            }
+            assert_eq!(read, 50_000, "{order:?}");
+        }
     }
 
     proptest! {

@@ -47,10 +47,15 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
     let ends = SearchRequest::next_of(ranges.iter().map(|(partition, range)| (*partition, range.end)));
     let mut search = Search::new(ranges, request.order, request.limit);
     let begun_at = Instant::now();
-    request.run(&mut reader, &mut search, &mut |search| {
+    let mut goes_on = |search: &Search| {
         let is_at_start = (1..PAGE_READ_MIN).contains(&search.read.0);
-        begun_at.elapsed() < if is_at_start { visit.cluster.settings.timeout } else { PAGE_TIME }
-    })?;
+        // A client of the API continues with `next`, and each of its pages would lose the largest windows that it has begun.
+        let would_lose_work = visit.is_json && search.is_within_window();
+        begun_at.elapsed()
+            < if is_at_start || would_lose_work { visit.cluster.settings.timeout } else { PAGE_TIME }
+    };
+    while !search.is_complete() && goes_on(&search) && request.step(&mut reader, &mut search, &mut goes_on)? {
+    }
     let events =
         |name, query| visit.href(format!("{}/events/{name}{query}", topic_path(visit.parts.text("topic"))));
     let tail = is_live.then(|| events("tail", visit.query.clone().with("next", ends)));

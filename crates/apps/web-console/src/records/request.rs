@@ -133,13 +133,18 @@ impl SearchRequest {
         search: &mut Search,
         goes_on: &mut dyn FnMut(&Search) -> bool,
     ) -> Result<(), Failure> {
-        while !search.is_complete() {
-            let windows = search.windows();
-            let is_read = reader.read(&windows, &mut *self.matcher.listener(search, goes_on))?;
-            if !is_read {
-                break;
-            }
-        }
+        while !search.is_complete() && self.step(reader, search, goes_on)? {}
         Ok(())
+    }
+
+    /// Reads the next windows of the search. Returns false if `goes_on` has stopped that.
+    pub(crate) fn step(
+        &self,
+        reader: &mut Reader<'_>,
+        search: &mut Search,
+        goes_on: &mut dyn FnMut(&Search) -> bool,
+    ) -> Result<bool, Failure> {
+        let windows = search.windows();
+        reader.read(&windows, &mut *self.matcher.listener(search, goes_on))
     }
 }
