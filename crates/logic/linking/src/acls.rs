@@ -56,14 +56,18 @@ pub fn plan(
     own: &[(Uuid, Acl)],
     made: &[Uuid],
 ) -> AclPlan {
-    let wanted: BTreeSet<&Acl> = source.iter().filter(|acl| is_copied(settings, names, acl)).collect();
+    let [topics, groups, own_topics, promoted] =
+        [names.topics, names.groups, names.own_topics, names.promoted].map(sorted);
+    let wanted: BTreeSet<&Acl> =
+        source.iter().filter(|acl| is_copied(settings, &topics, &groups, acl)).collect();
     let (present, in_source): (BTreeSet<&Acl>, BTreeSet<&Acl>) =
         (own.iter().map(|(_, acl)| acl).collect(), source.iter().collect());
     let made: BTreeSet<&Uuid> = made.iter().collect();
-    let is_of_topics =
-        |acl: &Acl, topics| acl.resource_type == ResourceType::Topic && applies_to(acl, topics);
+    let is_of_topics = |acl: &Acl, topics: &BTreeSet<&str>| {
+        acl.resource_type == ResourceType::Topic && applies_to(acl, topics)
+    };
     let gone = own.iter().filter(|(id, acl)| made.contains(id) && !in_source.contains(acl));
-    let (staying, removed): (Vec<_>, Vec<_>) = gone.partition(|(_, acl)| is_of_topics(acl, names.promoted));
+    let (staying, removed): (Vec<_>, Vec<_>) = gone.partition(|(_, acl)| is_of_topics(acl, &promoted));
     AclPlan {
         copied: wanted.len(),
         new: wanted.iter().filter(|acl| !present.contains(*acl)).map(|acl| (*acl).clone()).collect(),
@@ -71,12 +75,12 @@ pub fn plan(
         outdated: staying
             .iter()
             .map(|(_, acl)| acl)
-            .filter(|acl| is_of_topics(acl, names.topics))
+            .filter(|acl| is_of_topics(acl, &topics))
             .cloned()
             .collect(),
         far_reaching: wanted
             .iter()
-            .filter(|acl| is_of_topics(acl, names.own_topics))
+            .filter(|acl| is_of_topics(acl, &own_topics))
             .map(|acl| (*acl).clone())
             .collect(),
         other_kinds: source
@@ -96,11 +100,12 @@ pub fn adopt(
     own: &[(Uuid, Acl)],
 ) -> Adoption {
     let (in_source, mut adoption) = (BTreeSet::from_iter(source), Adoption::default());
-    for (id, acl) in own.iter().filter(|(_, acl)| is_copied(settings, names, acl)) {
+    let [topics, groups] = [names.topics, names.groups].map(sorted);
+    for (id, acl) in own.iter().filter(|(_, acl)| is_copied(settings, &topics, &groups, acl)) {
         if in_source.contains(acl) {
             adoption.adopted.push(*id);
         } else if acl.permission_type == PermissionType::Allow
-            && earlier.iter().any(|it| is_copied(it, Names { groups: &[], ..names }, acl))
+            && earlier.iter().any(|it| is_copied(it, &topics, &BTreeSet::new(), acl))
         {
             adoption.adopted.push(*id);
             adoption.revoked.push(acl.clone());
@@ -111,21 +116,27 @@ pub fn adopt(
     adoption
 }
 
-fn is_copied(settings: &LinkSettings, names: Names<'_>, acl: &Acl) -> bool {
+fn sorted<'a>(names: &[&'a str]) -> BTreeSet<&'a str> {
+    names.iter().copied().collect()
+}
+
+fn is_copied(settings: &LinkSettings, topics: &BTreeSet<&str>, groups: &BTreeSet<&str>, acl: &Acl) -> bool {
     let applies = match acl.resource_type {
-        ResourceType::Topic => applies_to(acl, names.topics),
+        ResourceType::Topic => applies_to(acl, topics),
         // A group may have ACLs before it has offsets.
-        ResourceType::Group => applies_to(acl, names.groups) || settings.groups.has(&acl.resource_name),
+        ResourceType::Group => applies_to(acl, groups) || settings.groups.has(&acl.resource_name),
         _ => false,
     };
     applies && settings.acls.iter().any(|rule| rule.matches(acl))
 }
 
-fn applies_to(acl: &Acl, names: &[&str]) -> bool {
-    names.iter().any(|name| match acl.pattern_type {
-        PatternType::Prefixed => name.starts_with(&acl.resource_name),
-        _ => acl.resource_name == "*" || acl.resource_name == *name,
-    })
+fn applies_to(acl: &Acl, names: &BTreeSet<&str>) -> bool {
+    let pattern = acl.resource_name.as_str();
+    match acl.pattern_type {
+        PatternType::Prefixed => names.range(pattern..).next().is_some_and(|name| name.starts_with(pattern)),
+        _ if pattern == "*" => !names.is_empty(),
+        _ => names.contains(pattern),
+    }
 }
 
 #[cfg(test)]
@@ -157,6 +168,20 @@ mod tests {
     fn settings(rules: &str) -> LinkSettings {
         let values = [("bootstrap.servers", "old:1"), ("acls.include", rules)];
         LinkSettings::new(values.map(|(key, value)| (key.to_owned(), value.to_owned())).into()).unwrap()
+    }
+
+    #[test]
+    fn a_search_among_sorted_names_finds_what_a_scan_finds() {
+        let all = ["", "*", "a", "ab", "abc", "ac", "b"];
+        for chosen in 0..1 << all.len() {
+            let names = Vec::from_iter((0..all.len()).filter(|at| chosen >> at & 1 == 1).map(|at| all[at]));
+            for name in all {
+                let applies =
+                    |pattern_type| applies_to(&acl(ResourceType::Topic, pattern_type, name), &sorted(&names));
+                assert_eq!(applies(PatternType::Prefixed), names.iter().any(|it| it.starts_with(name)));
+                assert_eq!(applies(PatternType::Literal), names.iter().any(|it| name == "*" || *it == name));
+            }
+        }
     }
 
     const NAMES: Names<'_> =

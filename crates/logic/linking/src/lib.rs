@@ -31,7 +31,7 @@ pub mod topic_settings;
 
 pub use fault::Fault;
 pub use invariants::Promotion;
-pub use progress::Progress;
+pub use progress::{Progress, fetch_wait};
 
 /// The partitions of one mirror, and of one step of the controller: its records are one batch of the metadata log.
 pub const PARTITIONS_MAX: usize = 4_000;

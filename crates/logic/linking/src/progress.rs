@@ -1,9 +1,20 @@
 //! How far a partition of a mirror is behind its source, in offsets and in time.
 
+use std::time::Duration;
+
 use types::Offset;
 
-/// A partition that has everything is confirmed once a second, by an answer without it.
+/// A partition that has everything is confirmed every one or two seconds, by an answer without it.
 const CONFIRMED_MS: i64 = 3_000;
+const FETCH_WAIT_MIN: Duration = Duration::from_millis(500);
+const FETCH_WAIT_MAX: Duration = Duration::from_secs(2);
+
+/// How long the source may hold a fetch without records. It examines every partition for each fetch, so a fetch of many partitions waits
+/// longer. New records end the wait, but a partition that joins the fetcher has to wait for its end.
+pub fn fetch_wait(partitions: usize, since_confirmed: Duration) -> Duration {
+    let interval = Duration::from_millis(partitions as u64).min(FETCH_WAIT_MAX);
+    interval.saturating_sub(since_confirmed).max(FETCH_WAIT_MIN)
+}
 
 /// What a leader has seen of its source. Times are milliseconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -62,4 +73,14 @@ fn the_lag_is_the_age_of_the_newest_end_that_was_reached() {
     );
     progress.observe(Offset(200), Offset(200), 13_000);
     assert_eq!([14_000, 60_000].map(|now| progress.lag_ms(Offset(200), now)), [Some(0), Some(47_000)]);
+}
+
+#[test]
+fn an_idle_link_fetches_many_partitions_less_often_and_confirms_them_in_time() {
+    let fetches_a_minute = |partitions| 60_000 / fetch_wait(partitions, Duration::ZERO).as_millis();
+    assert_eq!([1, 500, 1000, 2000, 100_000].map(fetches_a_minute), [120, 120, 60, 30, 30]);
+    for since_confirmed in (0..=1000).map(Duration::from_millis) {
+        let unconfirmed = since_confirmed + fetch_wait(usize::MAX, since_confirmed);
+        assert!(unconfirmed.as_millis() as i64 + 1000 <= CONFIRMED_MS, "a second is left for the round trip");
+    }
 }

@@ -65,10 +65,10 @@ pub(crate) struct CopyState {
 #[derive(Default)]
 pub(crate) struct Memory {
     /// The settings of the source's topics, and when all of them were read.
-    pub(crate) settings: BTreeMap<String, Copied>,
+    pub(crate) settings: BTreeMap<String, Arc<Copied>>,
     pub(crate) settings_at: Option<Instant>,
     /// What the controller has last taken for a mirror.
-    pub(crate) applied: BTreeMap<Uuid, Copied>,
+    pub(crate) applied: BTreeMap<Uuid, Arc<Copied>>,
     /// Since when the source says that the topics of these mirrors do not exist.
     pub(crate) missing_since: BTreeMap<Uuid, Instant>,
     /// The offsets of groups in both clusters.

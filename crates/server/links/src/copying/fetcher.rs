@@ -26,7 +26,7 @@ use crate::link::Link;
 use crate::refusal::Refusal;
 use crate::source::{EARLIEST, LATEST, Source, list_offsets};
 
-const WAIT_MAX: Duration = Duration::from_millis(500);
+const PAUSED_WAIT: Duration = Duration::from_millis(500);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const CONFIRM_INTERVAL: Duration = Duration::from_secs(1);
 /// After a longer pause, a source without topic ids may have deleted a topic and filled it again, without an error in between.
@@ -205,8 +205,8 @@ impl Fetcher {
             }
         }
         let due = self.delayed.values().min().map(|until| until.saturating_duration_since(now));
-        let wait =
-            if self.to_ask.is_empty() { due.unwrap_or(WAIT_MAX).min(WAIT_MAX) } else { Duration::ZERO };
+        let idle = linking::fetch_wait(self.entries.len(), self.confirmed_at.elapsed());
+        let wait = if self.to_ask.is_empty() { due.unwrap_or(idle).min(idle) } else { Duration::ZERO };
         let Some(plan) = self.session.plan() else {
             _ = timeout(wait, assigned.clone().changed()).await;
             return (self, Ok(()));
@@ -225,7 +225,7 @@ impl Fetcher {
         if is_paused || assigned.has_changed().is_err() {
             // The source takes this answer for delivered.
             self.session.reset();
-            _ = timeout(WAIT_MAX, assigned.clone().changed()).await;
+            _ = timeout(PAUSED_WAIT, assigned.clone().changed()).await;
             return (self, Ok(()));
         }
         let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);

@@ -26,8 +26,10 @@ use crate::source::{Source, SourceTopics};
 use entry::Assigned;
 use fetcher::Fetcher;
 
-/// Logs are opened, and paused links resumed, without an event that reaches this driver.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// While something is unfinished. Logs are opened without an event that reaches this driver.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// While every partition is with its fetcher, which reports any trouble.
+const LOOK_INTERVAL: Duration = Duration::from_secs(15);
 /// The least time between two rounds, each of which may ask the source for metadata.
 const PAUSE: Duration = Duration::from_millis(100);
 const METADATA_AGE_MAX: Duration = Duration::from_secs(60);
@@ -43,6 +45,8 @@ struct Driver {
     /// A fetcher ends when its sender is dropped.
     fetchers: BTreeMap<NodeId, watch::Sender<Vec<Assigned>>>,
     tasks: TaskSet<()>,
+    /// Whether this round has left something for the next one.
+    is_unfinished: bool,
 }
 
 /// Copies until the link is deleted.
@@ -56,6 +60,7 @@ pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
         topics_at: None,
         fetchers,
         tasks,
+        is_unfinished: false,
     };
     loop {
         let image = links.image();
@@ -63,32 +68,41 @@ pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
         let led = driver.led(&image, record);
         match driver.assign(&image, record, &led).await {
             Ok(()) => driver.report(&image, &led).await,
-            Err(refusal) => led.iter().for_each(|copy| copy.state.lock().wait.clone_from(&refusal.reason)),
+            Err(refusal) => {
+                driver.is_unfinished = true;
+                led.iter().for_each(|copy| copy.state.lock().wait.clone_from(&refusal.reason));
+            }
         }
-        let seen = image.provenance.offset;
-        drop((led, image));
+        drop(led);
+        let interval = if std::mem::take(&mut driver.is_unfinished) { RETRY_INTERVAL } else { LOOK_INTERVAL };
         sleep(PAUSE).await;
         tokio::select! {
             biased;
             Some(ended) = driver.tasks.join_next() => ended.expect("a fetcher does not panic"),
             () = link.is_stale.notified() => driver.topics_at = None,
-            () = links.broker.metadata().until(|| links.image().provenance.offset != seen) => {}
-            () = sleep(LOOK_INTERVAL) => {}
+            () = links.broker.metadata().until(|| concerns_copies(&image, &links.image())) => {}
+            () = sleep(interval) => {}
         }
     }
 }
 
+/// A round costs time for each partition, and an idle cluster writes two empty records of metadata a second.
+fn concerns_copies(seen: &MetadataImage, image: &MetadataImage) -> bool {
+    seen.topics != image.topics || seen.links != image.links || !seen.cluster.is_same(&image.cluster)
+}
+
 impl Driver {
     /// Updates the link's copies, and returns those that are to be fetched.
-    fn led(&self, image: &MetadataImage, record: &LinkRecord) -> Vec<Arc<Copy>> {
+    fn led(&mut self, image: &MetadataImage, record: &LinkRecord) -> Vec<Arc<Copy>> {
         let (mut copies, mut fetched) = (self.link.copies.lock(), Vec::new());
         let mut before = std::mem::take(&mut *copies);
         for mirror in mirrors(image, record.id).filter(|it| it.state != LinkState::Stopped) {
-            for index in mirror.topic.partitions.keys() {
+            for (index, state) in &mirror.topic.partitions {
                 let id = TopicIdPartition { topic_id: mirror.topic.id, partition: *index };
                 let Some(partition) =
                     self.links.broker.partitions().get(&id).filter(|it| it.led_epoch().is_some())
                 else {
+                    self.is_unfinished |= state.leader == Some(self.links.broker.metadata().node_id());
                     continue;
                 };
                 let known = before.remove(&id).filter(|it| Arc::ptr_eq(&it.partition, &partition));
@@ -139,6 +153,7 @@ impl Driver {
                 Err(wait) => {
                     let mut state = copy.state.lock();
                     (state.wait, state.fault, self.topics_at) = (wait, None, None);
+                    self.is_unfinished = true;
                 }
             }
         }
@@ -188,7 +203,7 @@ impl Driver {
     }
 
     /// Has the controller fail mirrors and raise epochs. What it has not taken is sent again in the next round.
-    async fn report(&self, image: &MetadataImage, led: &[Arc<Copy>]) {
+    async fn report(&mut self, image: &MetadataImage, led: &[Arc<Copy>]) {
         let (mut failed, mut raised, mut count) = (Vec::new(), Vec::new(), 0);
         for of_topic in led.chunk_by(|a, b| a.partition.id().topic_id == b.partition.id().topic_id) {
             let Some(topic) = image.topics.by_id(of_topic[0].partition.id().topic_id) else { continue };
@@ -222,6 +237,7 @@ impl Driver {
                 ..Default::default()
             }));
         }
+        self.is_unfinished |= !raised.is_empty() || !failed.is_empty();
         if !raised.is_empty() {
             let change = LinkChange { topics: raised, ..Default::default() };
             if let Err(error) = self.links.change(self.link.id, LinkStep::Raise, change).await {
@@ -254,4 +270,19 @@ impl Links {
             tracing::warn!(link, %error, "the failure of mirrors is not recorded yet");
         }
     }
+}
+
+#[test]
+fn only_metadata_about_topics_links_or_brokers_starts_a_round() {
+    use protocol::records::topic_record::TopicRecord;
+
+    let seen = MetadataImage::default();
+    let starts_round = |record: metadata::MetadataRecord| {
+        let mut loader = metadata::ImageLoader::new(seen.clone());
+        loader.replay(&record, types::Offset(0)).unwrap();
+        concerns_copies(&seen, loader.latest())
+    };
+    assert!(!starts_round(metadata::MetadataRecord::NoOp(Default::default())));
+    assert!(starts_round(TopicRecord::default().into()));
+    assert!(starts_round(LinkRecord { state: LinkState::Mirroring.code(), ..Default::default() }.into()));
 }

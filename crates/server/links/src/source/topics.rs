@@ -1,6 +1,7 @@
 //! The topics of a source: their leaders, offsets, settings and ACLs.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use futures_util::future::join_all;
 use linking::topic_settings::{self, Copied, SourceSetting};
@@ -8,6 +9,7 @@ use metadata::ConfigResourceType;
 use net::client::ApiConnection;
 use protocol::messages::describe_acls_request::DescribeAclsRequest;
 use protocol::messages::describe_configs_request::{DescribeConfigsRequest, DescribeConfigsResource};
+use protocol::messages::describe_configs_response::DescribeConfigsResourceResult;
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponseTopic;
@@ -117,13 +119,13 @@ impl Source {
             .collect()
     }
 
-    /// The settings that the mirrors of these topics get.
+    /// The settings that the mirrors of these topics get. Most topics have the same ones as their neighbours, and share them.
     #[io::boxed]
     pub(crate) async fn settings_of(
         &self,
         topics: &[&str],
-    ) -> Result<BTreeMap<String, Result<Copied, Refusal>>, Refusal> {
-        let mut found = BTreeMap::new();
+    ) -> Result<BTreeMap<String, Result<Arc<Copied>, Refusal>>, Refusal> {
+        let (mut found, mut last) = (BTreeMap::new(), None::<(Vec<_>, _)>);
         for names in topics.chunks(TOPICS_PER_DESCRIPTION) {
             let resources = names.iter().map(|name| DescribeConfigsResource {
                 resource_type: ConfigResourceType::Topic.id(),
@@ -133,17 +135,12 @@ impl Source {
             });
             let request = DescribeConfigsRequest { resources: resources.collect(), ..Default::default() };
             for result in self.any_broker().await?.call(&request).await?.results {
-                let described = result.configs.iter().filter_map(|it| {
-                    Some(SourceSetting {
-                        name: &it.name,
-                        value: it.value.as_deref()?,
-                        is_own: it.config_source == config::ConfigSource::Topic.id(),
-                    })
+                last.take_if(|(configs, _)| *configs != result.configs);
+                let (_, copied) = last.get_or_insert_with(|| {
+                    let copied = copied_settings(&result.configs);
+                    (result.configs, copied)
                 });
-                let unusable =
-                    |key| Refusal::new(ErrorCode::InvalidConfig, format!("it has no usable {key}"));
-                let copied = Refusal::check(result.error_code)
-                    .and_then(|()| topic_settings::copied(&described.collect::<Vec<_>>()).map_err(unusable));
+                let copied = Refusal::check(result.error_code).and_then(|()| copied.clone());
                 found.insert(result.resource_name, copied);
             }
         }
@@ -178,6 +175,18 @@ impl Source {
         });
         Ok(acls.collect())
     }
+}
+
+fn copied_settings(configs: &[DescribeConfigsResourceResult]) -> Result<Arc<Copied>, Refusal> {
+    let described = configs.iter().filter_map(|it| {
+        Some(SourceSetting {
+            name: &it.name,
+            value: it.value.as_deref()?,
+            is_own: it.config_source == config::ConfigSource::Topic.id(),
+        })
+    });
+    let unusable = |key| Refusal::new(ErrorCode::InvalidConfig, format!("it has no usable {key}"));
+    topic_settings::copied(&described.collect::<Vec<_>>()).map(Arc::new).map_err(unusable)
 }
 
 /// Asks the leader of partitions, in these epochs.
