@@ -20,7 +20,7 @@ pub(crate) struct Declared {
     /// Whether `type_name` is the base of a domain.
     pub(crate) has_domain: bool,
     /// Whether PostgreSQL reads a value for this column in the same way as an item of an array, between commas. It has no arrays of
-    /// arrays, and it reads `1` as a day for an `interval day`, but as a second in an array.
+    /// arrays, and it reads `1` as a day for an `interval day`, but as a second in an array. A domain with a precision would round a key.
     pub(crate) fits_array: bool,
 }
 
@@ -55,6 +55,7 @@ impl Session {
                     attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%', attgenerated <> '',
                     attidentity = 'a', typbasetype <> 0,
                     typarray <> 0 AND typcategory <> 'A' AND typdelim = ',' AND (typcategory <> 'T' OR atttypmod < 0)
+                        AND (typcategory NOT IN ('D', 'N', 'T') OR typtypmod < 0)
                 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
                     LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
                 WHERE attrelid = to_regclass({}) AND attnum > 0 ORDER BY attnum",

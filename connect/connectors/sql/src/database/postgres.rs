@@ -17,7 +17,7 @@ const MODES: [&str; 6] = ["disable", "allow", "prefer", "require", "verify-ca", 
 /// These settings precede each message, and end with it: a pooler can give each transaction another session, which it shares with
 /// other clients.
 const PRELUDE: &str = "SET LOCAL lock_timeout = '5s'; SET LOCAL bytea_output = hex; SET LOCAL client_min_messages = warning; \
-    SET LOCAL extra_float_digits = 3; SET LOCAL IntervalStyle = iso_8601;";
+    SET LOCAL extra_float_digits = 3; SET LOCAL IntervalStyle = iso_8601; SET LOCAL array_nulls = on;";
 
 pub(super) struct Options {
     server: Server,
