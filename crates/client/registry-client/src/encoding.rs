@@ -2,7 +2,7 @@
 
 use schemas::avro::JsonStyle;
 use schemas::payload::SchemaId;
-use schemas::{Codec, DataError, InputRules, SchemaType};
+use schemas::{Codec, DataError, InputRules, SchemaType, Source};
 use tokio::time::Instant;
 
 use crate::RegistryClient;
@@ -84,6 +84,18 @@ impl Encoder {
     pub fn append(&self, json: &str, style: JsonStyle, out: &mut Vec<u8>) -> Result<(), DataError> {
         self.codec.write_id(SchemaId::Number(self.id), out);
         self.codec.encode(json, style, out)
+    }
+
+    /// [`Self::append`] for a program's own value.
+    #[doc(hidden)]
+    pub fn append_from(
+        &self,
+        source: &impl Source,
+        style: JsonStyle,
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
+        self.codec.write_id(SchemaId::Number(self.id), out);
+        self.codec.encode_from(source, style, out)
     }
 
     /// An encoder that treats its input by these rules.

@@ -1,12 +1,12 @@
-//! The data of records as JSON text and back, for a schema of any type.
+//! The data of records as JSON text or as a program's own values, and back, for a schema of any type.
 
 use std::sync::Arc;
 
-use crate::avro::{AvroCodec, AvroSchema, JsonStyle, TimeType};
-use crate::data::{DataError, Fault, InputRules, Note, Notes};
+use crate::avro::{AvroCodec, AvroSchema, Cursor, JsonStyle, TimeType};
+use crate::data::{DataError, Fault, InputRules, Note, Notes, Source, json_text};
 use crate::json_schema::JsonCodec;
 use crate::payload::{Payload, SchemaId};
-use crate::protobuf::{self, ProtobufSchema};
+use crate::protobuf::{self, Message, ProtobufSchema};
 use crate::schema::SchemaType;
 use crate::source::Strictness::Stored;
 use crate::source::{Referenced, SchemaError};
@@ -108,6 +108,54 @@ impl Codec {
             Typed::Protobuf(schema, indexes) => schema.encode(indexes, json, data).map_err(invalid),
         };
         result.inspect_err(|_| data.truncate(start))
+    }
+
+    /// [`Self::encode`] for a program's own value. Avro and Protobuf write it directly.
+    ///
+    /// # Errors
+    /// As [`Self::encode`], and those of the source.
+    pub fn encode_from(
+        &self,
+        source: &impl Source,
+        style: JsonStyle,
+        data: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
+        let start = data.len();
+        let direct = match &self.typed {
+            Typed::Avro(codec) => {
+                codec.encode_from(source, style, data).map(|it| it.map_err(DataError::from))
+            }
+            Typed::Json(_) => None,
+            Typed::Protobuf(schema, indexes) => {
+                schema.encode_from(indexes, source, data).map(|it| it.map_err(invalid))
+            }
+        };
+        direct
+            .unwrap_or_else(|| self.encode(&json_text(source)?, style, data))
+            .inspect_err(|_| data.truncate(start))
+    }
+
+    /// Whether it depends only on a member of the outermost object, and not on the other members, if the schema accepts it.
+    pub fn judges_members_separately(&self) -> bool {
+        match &self.typed {
+            Typed::Avro(codec) => !codec.is_union(),
+            Typed::Json(codec) => !codec.has_conditions,
+            Typed::Protobuf(..) => true,
+        }
+    }
+
+    /// The data of a payload for direct reading, if the schema is Avro.
+    pub fn cursor<'a>(&'a self, payload: &Payload<'a>) -> Option<Cursor<'a>> {
+        let Typed::Avro(codec) = &self.typed else { return None };
+        Some(Cursor::new(codec, payload.data()))
+    }
+
+    /// The data of a payload for direct reading, if the schema is Protobuf and the data is a [`Message`]. [`Self::decode`]
+    /// reads any other data, or says what is wrong with it.
+    pub fn message<'a>(&'a self, payload: &Payload<'a>) -> Option<Message<'a>> {
+        let Typed::Protobuf(schema, _) = &self.typed else { return None };
+        let (indexes, data) = payload.indexes_and_data().ok()?;
+        schema.read(&indexes, data)
     }
 
     /// Appends the data of a payload as JSON without line breaks. A Protobuf payload names its own message, and the data of

@@ -1,5 +1,5 @@
 //! The schemas of records: parsing, the canonical text that decides whether two schemas are the same, and compatibility.
-//! [`Codec`] turns the data of records into JSON and back.
+//! [`Codec`] turns the data of records into JSON or into a program's own values, and back.
 //!
 //! *Invariant:* no schema causes a panic, and the time, memory and stack for each are bounded.
 //! *Boundary:* the caller passes the text of every referenced schema. Nothing is ever fetched.
@@ -18,7 +18,7 @@ pub mod tags;
 mod verdict;
 
 pub use codec::Codec;
-pub use data::{DataError, InputRules, Note};
+pub use data::{DataError, Datum, Fault, InputRules, Named, Note, Source, Writer};
 pub use schema::{Format, Schema, SchemaType};
 pub use source::{Referenced, SchemaError, Strictness};
 pub use verdict::{Direction, Incompatibility};

@@ -33,7 +33,7 @@ use model::{Kind, TypeId, Types};
 use name::Name;
 
 pub(crate) use codec::AvroCodec;
-pub use codec::{JsonStyle, TimeType};
+pub use codec::{Cursor, Fields, JsonStyle, Piece, Place, TimeType};
 pub use outline::Outline;
 
 /// A parsed Avro schema, with the types of the schemas that it refers to.

@@ -37,26 +37,58 @@ pub(crate) type Checked<T = ()> = Result<T, Fault>;
 
 /// An error that collects its path on the way out, so that valid data needs no paths. The box keeps stack frames small.
 #[derive(Debug)]
-pub(crate) struct Fault(Box<Details>);
+pub struct Fault(Box<Details>);
 
 #[derive(Debug)]
 struct Details {
-    is_mismatch: bool,
+    cause: Cause,
     reason: String,
     /// The innermost step comes first.
     steps: Vec<String>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cause {
+    Mismatch,
+    Limit,
+    Source,
+}
+
 impl Fault {
-    pub fn invalid(reason: impl Into<String>) -> Self {
-        Self(Box::new(Details { is_mismatch: true, reason: reason.into(), steps: Vec::new() }))
+    /// The failure of a [`crate::Source`] itself. It becomes [`DataError::Invalid`] without a path, because a source has its own
+    /// way to name a place.
+    pub fn of_source(reason: impl ToString) -> Self {
+        Self::new(Cause::Source, reason.to_string())
     }
 
-    pub fn unsupported(reason: impl Into<String>) -> Self {
-        Self(Box::new(Details { is_mismatch: false, reason: reason.into(), steps: Vec::new() }))
+    /// Changes the reason, if this is a [`Self::of_source`].
+    #[must_use]
+    pub fn reworded(mut self, change: impl FnOnce(&str) -> String) -> Self {
+        if self.0.cause == Cause::Source {
+            self.0.reason = change(&self.0.reason);
+        }
+        self
     }
 
-    pub fn expected(wanted: &str, found: &Json) -> Self {
+    /// Whether the schema rejects the value itself, and not a part of it.
+    pub fn rejects_whole(&self) -> bool {
+        self.is_mismatch() && self.depth() == 0
+    }
+
+    #[cold]
+    fn new(cause: Cause, reason: String) -> Self {
+        Self(Box::new(Details { cause, reason, steps: Vec::new() }))
+    }
+
+    pub(crate) fn invalid(reason: impl Into<String>) -> Self {
+        Self::new(Cause::Mismatch, reason.into())
+    }
+
+    pub(crate) fn unsupported(reason: impl Into<String>) -> Self {
+        Self::new(Cause::Limit, reason.into())
+    }
+
+    pub(crate) fn expected(wanted: &str, found: &Json) -> Self {
         let found = match found {
             Json::Array(_) => "an array".to_owned(),
             Json::Object(_) => "an object".to_owned(),
@@ -67,19 +99,30 @@ impl Fault {
         Self::invalid(format!("expected {wanted}, found {found}"))
     }
 
-    pub fn in_member(mut self, name: &str) -> Self {
+    pub(crate) fn in_member(self, name: &str) -> Self {
         // The name comes from the data, and the message may go to a terminal or a log.
-        self.0.steps.push(excerpt(name).replace(char::is_control, "\u{fffd}"));
+        self.inside(excerpt(name).replace(char::is_control, "\u{fffd}"))
+    }
+
+    pub(crate) fn in_item(self, index: usize) -> Self {
+        self.inside(index.to_string())
+    }
+
+    /// Puts a step before the path.
+    pub(crate) fn inside(mut self, step: impl Into<String>) -> Self {
+        if self.0.cause != Cause::Source {
+            self.0.steps.push(step.into());
+        }
         self
     }
 
-    pub fn in_item(mut self, index: usize) -> Self {
-        self.0.steps.push(index.to_string());
-        self
+    /// The steps of the path, the innermost one first, and the reason.
+    pub(crate) fn into_parts(self) -> (Vec<String>, String) {
+        (self.0.steps, self.0.reason)
     }
 
     /// Puts `context` before the reason, once.
-    pub fn after(mut self, context: &str) -> Self {
+    pub(crate) fn after(mut self, context: &str) -> Self {
         if !self.0.reason.contains(context) {
             self.0.reason.insert_str(0, context);
         }
@@ -87,27 +130,31 @@ impl Fault {
     }
 
     /// Of the faults of two alternatives, the one that is deeper in the value: its alternative was probably meant.
-    pub fn or_deeper(self, earlier: Option<Self>) -> Self {
+    pub(crate) fn or_deeper(self, earlier: Option<Self>) -> Self {
         earlier.filter(|earlier| earlier.depth() >= self.depth()).unwrap_or(self)
     }
 
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         self.0.steps.len()
     }
 
-    pub fn is_mismatch(&self) -> bool {
-        self.0.is_mismatch
+    pub(crate) fn is_mismatch(&self) -> bool {
+        self.0.cause == Cause::Mismatch
     }
 }
 
 impl From<Fault> for DataError {
     fn from(fault: Fault) -> Self {
-        let Details { is_mismatch, reason, mut steps } = *fault.0;
+        let Details { cause, reason, mut steps } = *fault.0;
         if steps.len() > PATH_STEPS_MAX {
             steps.drain(PATH_STEPS_MAX / 2..steps.len() - PATH_STEPS_MAX / 2);
             steps[PATH_STEPS_MAX / 2] = "…".to_owned();
         }
         let path = steps.iter().rev().flat_map(|step| ["/", step]).collect();
-        if is_mismatch { Self::Invalid { path, reason } } else { Self::Unsupported { path, reason } }
+        if cause == Cause::Limit {
+            Self::Unsupported { path, reason }
+        } else {
+            Self::Invalid { path, reason }
+        }
     }
 }

@@ -1,16 +1,21 @@
-//! What the codecs of all types share: errors, rules for input, notes, the budget of one record, and variable-length integers.
+//! What the codecs of all types share: errors, values and writers, rules for input, notes, the budget of one record, and variable-length integers.
 
+mod datum;
 mod error;
 mod input;
 mod notes;
 pub(crate) mod varint;
+mod writer;
 
-pub use error::DataError;
-pub(crate) use error::{Checked, Fault};
+pub use datum::Datum;
+pub(crate) use error::Checked;
+pub use error::{DataError, Fault};
 pub use input::InputRules;
 pub(crate) use input::{byte_array, instant, rounding, rounds_integer};
 pub use notes::Note;
 pub(crate) use notes::Notes;
+pub use writer::{Named, Source, Writer};
+pub(crate) use writer::{in_base64, json_text};
 
 const STEPS_AT_LEAST: usize = 4_000_000;
 const STEPS_PER_BYTE: usize = 32;
@@ -24,9 +29,15 @@ pub(crate) struct Steps(pub usize);
 impl Steps {
     /// The budget for this JSON text.
     pub fn for_text(json: &str) -> Self {
-        Self(json.len().saturating_mul(STEPS_PER_BYTE).saturating_add(STEPS_AT_LEAST))
+        Self::for_bytes(json.len())
     }
 
+    /// The budget for a JSON text of this size.
+    pub fn for_bytes(json_bytes: usize) -> Self {
+        Self(json_bytes.saturating_mul(STEPS_PER_BYTE).saturating_add(STEPS_AT_LEAST))
+    }
+
+    #[inline]
     pub fn spend(&mut self, steps: usize) -> Checked {
         let exhausted = || Fault::unsupported("the schema needs too many steps for this value");
         let left = self.0.checked_sub(steps);
@@ -35,6 +46,7 @@ impl Steps {
     }
 
     /// Pays for one pass over a text.
+    #[inline]
     pub fn read(&mut self, text: &str) -> Checked {
         self.spend(1 + text.len() / 8)
     }

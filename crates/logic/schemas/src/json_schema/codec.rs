@@ -8,11 +8,27 @@ use crate::data::{DataError, Fault, InputRules, Steps};
 use crate::json::{Comments, Json};
 use crate::{Referenced, SchemaError};
 
+/// The keywords by which one property can decide what another one may be.
+const CONDITIONS: [&str; 10] = [
+    "if",
+    "allOf",
+    "anyOf",
+    "oneOf",
+    "not",
+    "dependencies",
+    "dependentSchemas",
+    "$ref",
+    "$dynamicRef",
+    "$recursiveRef",
+];
+
 /// A schema that is prepared for data.
 #[derive(Debug)]
 pub(crate) struct JsonCodec {
     /// The outermost `title`.
     pub title: Option<String>,
+    /// Whether the outermost schema has one of the [`CONDITIONS`].
+    pub has_conditions: bool,
     constraints: Constraints,
 }
 
@@ -21,7 +37,8 @@ impl JsonCodec {
     pub fn new(text: &str, references: &[Referenced<'_>]) -> Result<Self, SchemaError> {
         let document = text::parse(text)?;
         let title = document.get("title").and_then(Json::as_str).map(str::to_owned);
-        Ok(Self { title, constraints: read::constraints(document, references)? })
+        let has_conditions = CONDITIONS.iter().any(|keyword| document.get(keyword).is_some());
+        Ok(Self { title, has_conditions, constraints: read::constraints(document, references)? })
     }
 
     /// Validates `json`, and appends it without spaces. Of a repeated name, only the value that was validated is written.

@@ -33,9 +33,9 @@ use std::sync::OnceLock;
 
 use types::base64;
 
-use crate::data::Notes;
+use crate::data::{Notes, Source};
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
-pub use data::DataError;
+pub use data::{DataError, List, Message, Unread};
 use indexes::pick;
 use linker::Linked;
 pub use outline::{FieldOutline, FieldType};
@@ -192,6 +192,23 @@ impl ProtobufSchema {
     /// If there is no such message, or the JSON does not fit the message or is nested more than 100 deep.
     pub fn encode(&self, indexes: &[i32], json: &str, data: &mut Vec<u8>) -> Result<(), DataError> {
         data::encode(&self.linked.pool, self.message(indexes)?, json, data)
+    }
+
+    /// As [`Self::encode`], but an error can leave a part of the bytes in `data`. `None` if the value has to be given as JSON.
+    pub(crate) fn encode_from(
+        &self,
+        indexes: &[i32],
+        source: &impl Source,
+        data: &mut Vec<u8>,
+    ) -> Option<Result<(), DataError>> {
+        data::encode_from(&self.linked.pool, self.message(indexes).ok()?, source, data)
+    }
+
+    /// The fields of `data`, which is the message with these indexes. `None` if it has to be decoded as JSON.
+    pub(crate) fn read<'a>(&'a self, indexes: &[i32], data: &'a [u8]) -> Option<Message<'a>> {
+        let message = self.message(indexes).ok()?;
+        indexes::check_unambiguous(&self.linked, indexes, message, data).ok()?;
+        Message::of(&self.linked.pool, message, 0, &[wire::Item::sized(0, data)])
     }
 
     /// The canonical text without the mark of an edition. It does not depend on imports.

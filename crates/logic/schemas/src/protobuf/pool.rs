@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 use std::ops::Index;
+use std::sync::OnceLock;
 
 use super::scalar::Scalar;
 use super::setting::extension_name;
@@ -45,6 +46,8 @@ pub(super) struct Symbol {
     pub never_absent: BTreeSet<i32>,
     /// For an extension, its key in [`Pool::slots`].
     pub extends: Option<(Id, i32)>,
+    /// The result of [`Pool::plan`], from the first record on.
+    pub plan: OnceLock<Vec<(Slot, bool)>>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,7 +64,7 @@ pub(super) enum Kind {
 }
 
 /// A field or an extension.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Slot {
     pub name: String,
     pub json_name: String,
@@ -81,6 +84,7 @@ pub(super) struct Slot {
 }
 
 impl Slot {
+    #[inline]
     pub fn is_repeated(&self) -> bool {
         self.label == Some(Label::Repeated)
     }
@@ -90,6 +94,7 @@ impl Slot {
     }
 
     /// The default value.
+    #[inline]
     pub fn empty(&self) -> Item<'static> {
         let wire_type = match self.holds {
             Type::Scalar(scalar) => scalar.wire_type(),
@@ -178,6 +183,28 @@ impl Pool {
     /// The fields and extensions of a message, by number.
     pub fn slots_of(&self, message: Id) -> impl Iterator<Item = &Slot> {
         self.slots.range((message, 0)..=(message, i32::MAX)).map(|(_, slot)| slot)
+    }
+
+    /// [`Self::slots_of`] for data, each with whether [`Self::member`] finds it by both of its names. The pool must be complete.
+    #[inline]
+    pub fn plan(&self, message: Id) -> &[(Slot, bool)] {
+        self[message].plan.get_or_init(|| {
+            let planned = |slot: &Slot| {
+                let owns = |name| self.number(message, name) == Some(slot.number);
+                (slot.clone(), owns(&slot.name) && owns(&slot.json_name))
+            };
+            self.slots_of(message).map(planned).collect()
+        })
+    }
+
+    /// A field or an extension in the [`Self::plan`] of a message. Most messages count their fields from 1.
+    #[inline]
+    pub fn slot(&self, message: Id, number: i32) -> Option<&Slot> {
+        let plan = self.plan(message);
+        let usual = plan.get((number as usize).wrapping_sub(1)).filter(|(slot, _)| slot.number == number);
+        let found =
+            usual.or_else(|| plan.get(plan.binary_search_by_key(&number, |(slot, _)| slot.number).ok()?));
+        found.map(|(slot, _)| slot)
     }
 
     /// The entry, the key and the value, if the field is a map.

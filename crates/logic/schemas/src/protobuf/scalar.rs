@@ -1,7 +1,7 @@
 //! The types that the language has itself, and their numbers as text and as bits on the wire.
 
 use super::wire::WireType;
-use crate::data::rounds_integer;
+use crate::data::{Datum, rounds_integer};
 
 /// The values are those of a descriptor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,6 +88,7 @@ impl Scalar {
             )
     }
 
+    #[inline]
     pub fn wire_type(self) -> WireType {
         match self.family() {
             Self::Fixed32 | Self::Float => WireType::Fixed32,
@@ -99,18 +100,34 @@ impl Scalar {
 
     /// The number or truth value that has these bits on the wire. A float can be `NaN`, `inf` or `-inf`.
     pub fn text(self, bits: u64) -> String {
-        let unzigzag = |bits: u64| (bits >> 1) as i64 ^ -((bits & 1) as i64);
         match self {
             Self::Double => format!("{:?}", f64::from_bits(bits)),
             Self::Float => format!("{:?}", f32::from_bits(bits as u32)),
             Self::Bool => (bits != 0).to_string(),
-            Self::Int32 | Self::Sfixed32 => (bits as i32).to_string(),
-            Self::Int64 | Self::Sfixed64 => (bits as i64).to_string(),
-            Self::Uint32 | Self::Fixed32 => (bits as u32).to_string(),
-            Self::Uint64 | Self::Fixed64 => bits.to_string(),
-            Self::Sint32 => unzigzag(u64::from(bits as u32)).to_string(),
-            Self::Sint64 => unzigzag(bits).to_string(),
-            Self::String | Self::Bytes => String::new(),
+            _ => self.integer(bits).map(|number| number.to_string()).unwrap_or_default(),
+        }
+    }
+
+    /// The number or truth value that has these bits on the wire; `None` above `i64::MAX`.
+    #[inline]
+    pub fn datum(self, bits: u64) -> Option<Datum<'static>> {
+        Some(match self {
+            Self::Double => Datum::Double(f64::from_bits(bits)),
+            Self::Float => Datum::Float(f32::from_bits(bits as u32)),
+            Self::Bool => Datum::Boolean(bits != 0),
+            _ => Datum::Integer(self.integer(bits)?.try_into().ok()?),
+        })
+    }
+
+    /// The reverse of [`Self::datum`]. `None` if this type does not take the value as it is.
+    #[inline]
+    pub fn bits_of(self, datum: Datum<'_>) -> Option<u64> {
+        match (self, datum.canonical()) {
+            (Self::Double, Datum::Double(number)) => Some(number.to_bits()),
+            (Self::Float, Datum::Float(number)) => Some(number.to_bits().into()),
+            (Self::Bool, Datum::Boolean(truth)) => Some(truth.into()),
+            (_, Datum::Integer(number)) => self.integer_bits(number.into()),
+            _ => None,
         }
     }
 
@@ -125,7 +142,6 @@ impl Scalar {
 
     /// The reverse of [`Self::text`]. `None` if the text is not a value of this type.
     pub fn bits(self, text: &str) -> Option<u64> {
-        let zigzag = |number: i64| ((number << 1) ^ (number >> 63)) as u64;
         let is_name = || !text.contains(|letter: char| letter.is_ascii_digit());
         Some(match self {
             Self::Double => {
@@ -135,13 +151,37 @@ impl Scalar {
                 text.parse::<f32>().ok().filter(|number| number.is_finite() || is_name())?.to_bits().into()
             }
             Self::Bool => text.parse::<bool>().ok()?.into(),
-            Self::Int32 | Self::Sfixed32 => i32::try_from(whole_number(text)?).ok()? as u64,
-            Self::Int64 | Self::Sfixed64 => i64::try_from(whole_number(text)?).ok()? as u64,
-            Self::Uint32 | Self::Fixed32 => u32::try_from(whole_number(text)?).ok()?.into(),
-            Self::Uint64 | Self::Fixed64 => whole_number(text)?.try_into().ok()?,
-            Self::Sint32 => zigzag(i32::try_from(whole_number(text)?).ok()?.into()),
-            Self::Sint64 => zigzag(whole_number(text)?.try_into().ok()?),
-            Self::String | Self::Bytes => return None,
+            _ => self.integer_bits(whole_number(text)?)?,
+        })
+    }
+
+    /// `None` unless this is a type of integers.
+    #[inline]
+    fn integer(self, bits: u64) -> Option<i128> {
+        let unzigzag = |bits: u64| (bits >> 1) as i64 ^ -((bits & 1) as i64);
+        Some(match self {
+            Self::Int32 | Self::Sfixed32 => (bits as i32).into(),
+            Self::Int64 | Self::Sfixed64 => (bits as i64).into(),
+            Self::Uint32 | Self::Fixed32 => (bits as u32).into(),
+            Self::Uint64 | Self::Fixed64 => bits.into(),
+            Self::Sint32 => unzigzag(u64::from(bits as u32)).into(),
+            Self::Sint64 => unzigzag(bits).into(),
+            Self::Double | Self::Float | Self::Bool | Self::String | Self::Bytes => return None,
+        })
+    }
+
+    /// The reverse of [`Self::integer`].
+    #[inline]
+    fn integer_bits(self, number: i128) -> Option<u64> {
+        let zigzag = |number: i64| ((number << 1) ^ (number >> 63)) as u64;
+        Some(match self {
+            Self::Int32 | Self::Sfixed32 => i32::try_from(number).ok()? as u64,
+            Self::Int64 | Self::Sfixed64 => i64::try_from(number).ok()? as u64,
+            Self::Uint32 | Self::Fixed32 => u32::try_from(number).ok()?.into(),
+            Self::Uint64 | Self::Fixed64 => number.try_into().ok()?,
+            Self::Sint32 => zigzag(i32::try_from(number).ok()?.into()),
+            Self::Sint64 => zigzag(number.try_into().ok()?),
+            Self::Double | Self::Float | Self::Bool | Self::String | Self::Bytes => return None,
         })
     }
 }

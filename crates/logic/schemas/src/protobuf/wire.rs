@@ -45,6 +45,7 @@ impl<'a> Item<'a> {
     }
 
     /// This item with the value at the start of `rest`, which has no tag. The content of a group is not read.
+    #[inline]
     pub fn read_value(mut self, rest: &mut &'a [u8]) -> Result<Self, &'static str> {
         let little_endian = |bytes: &[u8]| bytes.iter().rfold(0, |bits, byte| bits << 8 | u64::from(*byte));
         match self.wire_type {
@@ -60,11 +61,13 @@ impl<'a> Item<'a> {
         Ok(self)
     }
 
+    #[inline]
     pub fn write(&self, out: &mut Vec<u8>) {
         write_varint((self.number as u64) << 3 | self.wire_type as u64, out);
         self.write_value(out);
     }
 
+    #[inline]
     pub fn write_value(&self, out: &mut Vec<u8>) {
         match self.wire_type {
             WireType::Varint => write_varint(self.bits, out),
@@ -122,6 +125,7 @@ fn read_group<'a>(number: i32, rest: &mut &'a [u8]) -> Result<&'a [u8], &'static
     Ok(&start[..length])
 }
 
+#[inline]
 fn read_item<'a>(rest: &mut &'a [u8]) -> Result<Item<'a>, &'static str> {
     use WireType::{Fixed32, Fixed64, Group, GroupEnd, Sized, Varint};
     let tag = u32::try_from(read_varint(rest)?)
@@ -134,6 +138,7 @@ fn read_item<'a>(rest: &mut &'a [u8]) -> Result<Item<'a>, &'static str> {
     Item::empty((tag >> 3) as i32, *wire_type).read_value(rest)
 }
 
+#[inline]
 fn read_varint(rest: &mut &[u8]) -> Result<u64, &'static str> {
     let mut bits = 0;
     for shift in (0..64).step_by(7) {
@@ -146,6 +151,7 @@ fn read_varint(rest: &mut &[u8]) -> Result<u64, &'static str> {
     Err("a number has more than ten bytes")
 }
 
+#[inline]
 fn write_varint(mut bits: u64, out: &mut Vec<u8>) {
     while bits >= 0x80 {
         out.push(bits as u8 | 0x80);

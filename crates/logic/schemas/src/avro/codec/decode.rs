@@ -5,13 +5,13 @@
 
 use std::fmt::Debug;
 
+use super::cursor::{Cursor, Piece, Place};
 use super::logical::Logical;
 use super::plan::{Form, Union};
-use super::reader::Reader;
 use super::scalars::{print_bytes, print_float, print_integer};
 use super::{AvroCodec, JsonStyle, deeper};
-use crate::avro::model::{Kind, Record, TypeId};
-use crate::data::{Checked, Fault, Note, Notes};
+use crate::avro::model::{Field, Kind, TypeId};
+use crate::data::{Checked, Datum, Fault, Note, Notes};
 use crate::json::Quoted;
 
 const TEXT_BYTES_AT_LEAST: usize = 2 << 20;
@@ -23,28 +23,18 @@ impl AvroCodec {
     pub fn decode(&self, data: &[u8], style: JsonStyle, json: &mut String, notes: &Notes<'_>) -> Checked {
         let bytes_max =
             data.len().saturating_mul(TEXT_BYTES_PER_BYTE).clamp(TEXT_BYTES_AT_LEAST, TEXT_BYTES_MAX);
-        let mut decoder =
-            Decoder { codec: self, style, reader: Reader(data), start: json.len(), bytes_max, json, notes };
-        if self.is_only_bytes() {
-            decoder.bytes(data, decoder.logical(self.root));
-            return decoder.check_length();
-        }
+        json.reserve(self.plans[self.root].openings.iter().map(String::len).sum::<usize>() + 3 * data.len());
+        let cursor = Cursor::new(self, data);
+        let mut decoder = Decoder { codec: self, style, cursor, start: json.len(), bytes_max, json, notes };
         decoder.value(self.root, 0)?;
-        match decoder.reader.0.len() {
-            0 => Ok(()),
-            left => Err(Fault::invalid(format!(
-                "the value ends after {} of {} bytes",
-                data.len() - left,
-                data.len()
-            ))),
-        }
+        decoder.cursor.end()
     }
 }
 
 struct Decoder<'a, 'n> {
     codec: &'a AvroCodec,
     style: JsonStyle,
-    reader: Reader<'a>,
+    cursor: Cursor<'a>,
     json: &'a mut String,
     notes: &'a Notes<'n>,
     /// Where the text of this record begins in `json`.
@@ -54,24 +44,19 @@ struct Decoder<'a, 'n> {
 
 impl Decoder<'_, '_> {
     fn value(&mut self, id: TypeId, depth: usize) -> Checked {
-        let (plan, logical) = (&self.codec.plans[id], self.logical(id));
-        match &self.codec.types[id].kind {
-            Kind::Null => self.json.push_str("null"),
-            Kind::Boolean => self.json.push_str(if self.reader.boolean()? { "true" } else { "false" }),
-            Kind::Int => self.reader.int().map(|it| self.integer(it.into(), logical))?,
-            Kind::Long => self.reader.long().map(|it| self.integer(it, logical))?,
-            Kind::Float => self.reader.array().map(|it| self.float(f32::from_le_bytes(it)))?,
-            Kind::Double => self.reader.array().map(|it| self.float(f64::from_le_bytes(it)))?,
-            Kind::Bytes => self.reader.bytes().map(|it| self.bytes(it, logical))?,
-            Kind::Fixed(size) => self.reader.fixed(*size as usize).map(|it| self.bytes(it, logical))?,
-            Kind::String => Quoted(self.reader.string()?).append_to(self.json),
-            Kind::Enum(it) => {
-                Quoted(self.reader.one_of(&it.symbols, "symbol of the enum")?.as_str()).append_to(self.json)
-            }
-            Kind::Array(inner) => self.array(*inner, deeper(depth)?)?,
-            Kind::Map(inner) => self.map(*inner, deeper(depth)?)?,
-            Kind::Record(record) => self.record(record, &plan.openings, deeper(depth)?)?,
-            Kind::Union(branches) => self.union(branches, &plan.union, depth)?,
+        let plan = &self.codec.plans[id];
+        match self.cursor.piece(Place(id))? {
+            Piece::Scalar(Datum::Null) => self.json.push_str("null"),
+            Piece::Scalar(Datum::Boolean(truth)) => self.json.push_str(if truth { "true" } else { "false" }),
+            Piece::Scalar(Datum::Integer(number)) => self.integer(number, self.logical(id)),
+            Piece::Scalar(Datum::Float(number)) => self.float(number),
+            Piece::Scalar(Datum::Double(number)) => self.float(number),
+            Piece::Scalar(Datum::Bytes(bytes)) => self.bytes(bytes, self.logical(id)),
+            Piece::Scalar(Datum::Text(text)) => Quoted(text).append_to(self.json),
+            Piece::Array(Place(inner)) => self.array(inner, deeper(depth)?)?,
+            Piece::Map(Place(inner)) => self.map(inner, deeper(depth)?)?,
+            Piece::Record(fields) => self.record(fields.0.as_slice(), &plan.openings, deeper(depth)?)?,
+            Piece::Branch(Place(branch)) => self.branch(branch, &plan.union, depth)?,
         }
         self.check_length()
     }
@@ -99,6 +84,7 @@ impl Decoder<'_, '_> {
         self.codec.plans[id].logical.filter(|_| self.style == JsonStyle::Plain)
     }
 
+    #[inline]
     fn check_length(&self) -> Checked {
         if self.json.len() - self.start <= self.bytes_max {
             return Ok(());
@@ -106,9 +92,9 @@ impl Decoder<'_, '_> {
         Err(Fault::unsupported(format!("the JSON text has more than {} bytes", self.bytes_max)))
     }
 
-    fn record(&mut self, record: &Record, openings: &[String], depth: usize) -> Checked {
+    fn record(&mut self, fields: &[Field], openings: &[String], depth: usize) -> Checked {
         self.json.push('{');
-        for (field, opening) in record.fields.iter().zip(openings) {
+        for (field, opening) in fields.iter().zip(openings) {
             self.json.push_str(opening);
             self.value(field.type_id, depth).map_err(|fault| fault.in_member(&field.name))?;
         }
@@ -122,7 +108,7 @@ impl Decoder<'_, '_> {
 
     fn map(&mut self, inner: TypeId, depth: usize) -> Checked {
         self.blocks(['{', '}'], |this, _| {
-            let key = this.reader.string()?;
+            let key = this.cursor.key()?;
             Quoted(key).append_to(this.json);
             this.json.push(':');
             this.value(inner, depth).map_err(|fault| fault.in_member(key))
@@ -131,26 +117,23 @@ impl Decoder<'_, '_> {
 
     fn blocks(&mut self, brackets: [char; 2], entry: impl Fn(&mut Self, usize) -> Checked) -> Checked {
         self.json.push(brackets[0]);
-        let mut index = 0;
-        while let count @ 1.. = self.reader.block()? {
-            for _ in 0..count {
-                if index > 0 {
-                    self.json.push(',');
-                }
-                entry(self, index)?;
-                index += 1;
+        let (mut index, mut left) = (0, 0);
+        while self.cursor.has_item(&mut left)? {
+            if index > 0 {
+                self.json.push(',');
             }
+            entry(self, index)?;
+            index += 1;
         }
         self.json.push(brackets[1]);
         Ok(())
     }
 
-    fn union(&mut self, branches: &[TypeId], union: &Union, depth: usize) -> Checked {
-        let id = *self.reader.one_of(branches, "branch of the union")?;
+    fn branch(&mut self, id: TypeId, union: &Union, depth: usize) -> Checked {
         let plan = &self.codec.plans[id];
-        if plan.form == Form::Null || self.style == JsonStyle::Plain && !self.is_ambiguous(id, union) {
-            let (reader, start) = (self.reader.clone(), self.json.len());
-            if plan.form != Form::Null && union.has_several_besides_null() {
+        if self.style == JsonStyle::Plain && !self.is_ambiguous(id, union) {
+            let (reader, start) = (self.cursor.reader.clone(), self.json.len());
+            if union.has_several_besides_null() {
                 self.notes.add(self.json, || Note::Branch(plan.label.clone()));
             }
             self.value(id, depth)?;
@@ -159,7 +142,7 @@ impl Decoder<'_, '_> {
                 return Ok(());
             }
             // A scalar such as "NaN" could be taken for another branch, so it is printed again in a wrapper.
-            self.reader = reader;
+            self.cursor.reader = reader;
             self.notes.truncate(self.json, start);
         }
         self.notes.add(self.json, || Note::Wrapper);
@@ -173,7 +156,7 @@ impl Decoder<'_, '_> {
 
     /// Whether the next value, of the branch `id`, could be taken for another branch or for a wrapper.
     fn is_ambiguous(&self, id: TypeId, union: &Union) -> bool {
-        let mut ahead = self.reader.clone();
+        let mut ahead = self.cursor.reader.clone();
         let first_name = match &self.codec.types[id].kind {
             Kind::Record(record) if record.fields.len() == 1 => Some(record.fields[0].name.as_str()),
             Kind::Map(_) if matches!(ahead.block(), Ok(1..)) => ahead.string().ok(),

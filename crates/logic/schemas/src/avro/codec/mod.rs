@@ -1,7 +1,8 @@
-//! Avro's binary data as JSON text, and back. Data is read with the schema that wrote it.
+//! Avro's binary data as JSON text or as a program's own values, and back. Data is read with the schema that wrote it.
 //!
 //! As in Confluent's serializers, the data of a schema that is only `bytes` has no length before it.
 
+mod cursor;
 mod decimal;
 mod decode;
 mod encode;
@@ -15,6 +16,7 @@ use super::AvroSchema;
 use super::model::{Kind, TypeId, Types};
 use crate::data::{Checked, Fault};
 use crate::json::DEPTH_MAX;
+pub use cursor::{Cursor, Fields, Piece, Place};
 pub(super) use logical::Logical;
 use plan::{Form, Plan};
 pub use time::TimeType;
@@ -72,12 +74,18 @@ impl AvroCodec {
         }
     }
 
+    pub fn is_union(&self) -> bool {
+        matches!(self.types[self.root].kind, Kind::Union(_))
+    }
+
+    #[inline]
     fn is_only_bytes(&self) -> bool {
         matches!(self.types[self.root].kind, Kind::Bytes)
     }
 }
 
 /// The depth inside one more array or object. The limit is the JSON parser's, so that all output can be read again.
+#[inline]
 fn deeper(depth: usize) -> Checked<usize> {
     if depth < DEPTH_MAX {
         return Ok(depth + 1);

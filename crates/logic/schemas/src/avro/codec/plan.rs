@@ -42,6 +42,10 @@ pub struct Union {
     binary: Vec<usize>,
     /// The number of branches of each form.
     counts: [u32; Form::Object as usize + 1],
+    /// The index of the branch `null`.
+    pub null: Option<usize>,
+    /// The index of the other branch, if there is only one.
+    pub only: Option<usize>,
 }
 
 /// The plan of each type.
@@ -122,6 +126,12 @@ impl Union {
         for (index, &id) in branches.iter().enumerate() {
             union.indexes.insert(Arc::clone(&plans[id].label), Some(index));
         }
+        union.null = union.order.iter().position(|it| it.1 == Form::Null);
+        union.only = union
+            .order
+            .iter()
+            .position(|it| it.1 != Form::Null)
+            .filter(|_| !union.has_several_besides_null());
         // A float would drop digits that a double keeps, a text is seldom meant as bytes, and a map takes any names.
         union.order.sort_by_key(|&(index, _)| {
             let id = branches[index];

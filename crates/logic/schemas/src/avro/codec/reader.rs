@@ -7,6 +7,7 @@ use crate::data::{Checked, Fault, varint};
 pub struct Reader<'a>(pub &'a [u8]);
 
 impl<'a> Reader<'a> {
+    #[inline]
     pub fn boolean(&mut self) -> Checked<bool> {
         match self.array()? {
             [byte @ 2..=255] => Err(Fault::invalid(format!("a boolean is {byte}, not 0 or 1"))),
@@ -14,6 +15,7 @@ impl<'a> Reader<'a> {
         }
     }
 
+    #[inline]
     pub fn long(&mut self) -> Checked<i64> {
         let is_short = self.0.len() < 10;
         varint::take(&mut self.0).ok_or_else(|| {
@@ -21,11 +23,13 @@ impl<'a> Reader<'a> {
         })
     }
 
+    #[inline]
     pub fn int(&mut self) -> Checked<i32> {
         self.long()?.try_into().map_err(|_| Fault::invalid("an int has more than 32 bits"))
     }
 
     /// The symbol or branch whose index comes next.
+    #[inline]
     pub fn one_of<'c, T>(&mut self, choices: &'c [T], noun: &str) -> Checked<&'c T> {
         let index = self.long()?;
         let choice = usize::try_from(index).ok().and_then(|index| choices.get(index));
@@ -42,15 +46,18 @@ impl<'a> Reader<'a> {
         Ok(count.unsigned_abs())
     }
 
+    #[inline]
     pub fn string(&mut self) -> Checked<&'a str> {
         str::from_utf8(self.bytes()?).map_err(|_| Fault::invalid("a string is not UTF-8"))
     }
 
+    #[inline]
     pub fn bytes(&mut self) -> Checked<&'a [u8]> {
         let length = self.length()?;
         self.fixed(length)
     }
 
+    #[inline]
     pub fn fixed(&mut self, length: usize) -> Checked<&'a [u8]> {
         self.0.split_off(..length).ok_or_else(cut_off)
     }
@@ -59,6 +66,7 @@ impl<'a> Reader<'a> {
         Ok(self.fixed(N)?.try_into().expect("the slice has N bytes"))
     }
 
+    #[inline]
     fn length(&mut self) -> Checked<usize> {
         self.long()?.try_into().map_err(|_| Fault::invalid("a length is negative"))
     }

@@ -1,16 +1,17 @@
 //! The values that contain no others: their JSON text, and their bytes.
 
+use core::fmt::NumBuffer;
 use std::fmt::{Debug, Write};
 use std::str::FromStr;
 
 use super::logical::Logical;
 use crate::avro::model::Kind;
-use crate::data::{Fault, byte_array, rounds_integer, varint};
+use crate::data::{Datum, Fault, byte_array, rounds_integer, varint};
 use crate::json::{Comments, Decimal, Json, Quoted, excerpt, listed};
 
 pub fn print_integer(number: i64, logical: Option<Logical>, json: &mut String) {
     if !matches!(logical, Some(Logical::Time(time)) if time.print(number, json).is_some()) {
-        let _ = write!(json, "{number}");
+        json.push_str(number.format_into(&mut NumBuffer::new()));
     }
 }
 
@@ -29,7 +30,7 @@ pub fn print_bytes(bytes: &[u8], logical: Option<Logical>, json: &mut String) {
         Some(Logical::Decimal(decimal)) if decimal.print(bytes, json).is_some() => {}
         Some(Logical::Decimal(_)) => print_hexadecimal("\"0x", bytes, &[], json),
         Some(Logical::Uuid) => print_hexadecimal("\"", bytes, &[4, 6, 8, 10], json),
-        _ => Quoted(&bytes.iter().copied().map(char::from).collect::<String>()).append_to(json),
+        _ => Quoted(&latin1(bytes)).append_to(json),
     }
 }
 
@@ -43,20 +44,46 @@ fn print_hexadecimal(opening: &str, bytes: &[u8], hyphens_before: &[usize], json
 
 /// Appends the bytes of `value`. `None` if it is no scalar of this type.
 pub fn encode(value: &Json, kind: &Kind, logical: Option<Logical>, data: &mut Vec<u8>) -> Option<()> {
-    match kind {
-        Kind::Null => matches!(value, Json::Null).then_some(())?,
-        Kind::Boolean => data.push(value.as_bool()?.into()),
-        Kind::Int => varint::put(i32::try_from(integer(value, logical)?).ok()?.into(), data),
-        Kind::Long => varint::put(integer(value, logical)?, data),
-        Kind::Float => data.extend_from_slice(&float::<f32>(value)?.to_le_bytes()),
-        Kind::Double => data.extend_from_slice(&float::<f64>(value)?.to_le_bytes()),
-        Kind::String => put_with_length(value.as_str()?.as_bytes(), data),
-        Kind::Bytes => put_with_length(&bytes(value, logical)?, data),
-        Kind::Fixed(size) => data.append(&mut bytes(value, logical).filter(|it| it.len() == *size as usize)?),
-        Kind::Enum(it) => varint::put(*it.positions.get(value.as_str()?)? as i64, data),
+    let datum = match kind {
+        Kind::Null => matches!(value, Json::Null).then_some(Datum::Null)?,
+        Kind::Boolean => Datum::Boolean(value.as_bool()?),
+        Kind::Int | Kind::Long => Datum::Integer(integer(value, logical)?),
+        Kind::Float => Datum::Float(float(value)?),
+        Kind::Double => Datum::Double(float(value)?),
+        Kind::String | Kind::Enum(_) => Datum::Text(value.as_str()?),
+        Kind::Bytes | Kind::Fixed(_) => Datum::Bytes(&bytes(value, logical)?),
         Kind::Array(_) | Kind::Map(_) | Kind::Record(_) | Kind::Union(_) => return None,
+    };
+    put(datum, kind, data)
+}
+
+/// Appends the bytes of `datum`. `None` if this type does not take it as it is.
+#[inline]
+pub fn put(datum: Datum<'_>, kind: &Kind, data: &mut Vec<u8>) -> Option<()> {
+    match (kind, datum.canonical()) {
+        (Kind::Null, Datum::Null) => {}
+        (Kind::Boolean, Datum::Boolean(truth)) => data.push(truth.into()),
+        (Kind::Int, Datum::Integer(number)) => varint::put(i32::try_from(number).ok()?.into(), data),
+        (Kind::Long, Datum::Integer(number)) => varint::put(number, data),
+        (Kind::Float, Datum::Float(number)) => data.extend_from_slice(&number.to_le_bytes()),
+        (Kind::Double, Datum::Double(number)) => data.extend_from_slice(&number.to_le_bytes()),
+        (Kind::Double, Datum::Integer(number)) => {
+            data.extend_from_slice(&f64::from(i32::try_from(number).ok()?).to_le_bytes())
+        }
+        (Kind::String, Datum::Text(text)) => put_with_length(text.as_bytes(), data),
+        (Kind::Enum(it), Datum::Text(text)) => varint::put(*it.positions.get(text)? as i64, data),
+        (Kind::Bytes, Datum::Bytes(bytes)) => put_with_length(bytes, data),
+        (Kind::Fixed(size), Datum::Bytes(bytes)) if bytes.len() == *size as usize => {
+            data.extend_from_slice(bytes)
+        }
+        _ => return None,
     }
     Some(())
+}
+
+/// Bytes as a string with one character for each.
+pub fn latin1(bytes: &[u8]) -> String {
+    bytes.iter().copied().map(char::from).collect()
 }
 
 /// Whether this type would change the integer part of the number `digits`.
@@ -70,6 +97,7 @@ pub fn rounds(digits: &str, kind: &Kind) -> bool {
         }
 }
 
+#[inline]
 pub fn put_with_length(bytes: &[u8], data: &mut Vec<u8>) {
     varint::put(bytes.len() as i64, data);
     data.extend_from_slice(bytes);

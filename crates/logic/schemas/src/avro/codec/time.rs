@@ -1,6 +1,6 @@
 //! The logical types for dates and times, as texts of RFC 3339.
 
-use std::fmt::Write;
+use core::fmt::NumBuffer;
 
 use types::calendar::{DAY_SECONDS, Date, DateTime};
 use types::rfc3339;
@@ -43,19 +43,24 @@ impl TimeType {
         let has_text = |date: &Date| (0..=9999).contains(&date.year);
         let (Self::OfDay(digits) | Self::Utc(digits) | Self::Local(digits)) = self else {
             let Date { year, month, day } = Some(Date::of_days(number)).filter(has_text)?;
-            return write!(json, "\"{year:04}-{month:02}-{day:02}\"").ok();
+            push_parts(&[('"', year, 4), ('-', month, 2), ('-', day, 2)], "\"", json);
+            return Some(());
         };
-        let (units, width) = (10_i64.pow(digits), digits as usize);
+        let units = 10_i64.pow(digits);
         let (seconds, fraction) = (number.div_euclid(units), number.rem_euclid(units));
-        let time @ DateTime { date, hour, minute, second } = DateTime::of_seconds(seconds);
+        let DateTime { date, hour, minute, second } = DateTime::of_seconds(seconds);
+        let clock = |before| {
+            [(before, hour, 2), (':', minute, 2), (':', second, 2), ('.', fraction, digits as usize)]
+        };
         match self {
-            Self::OfDay(_) if (0..DAY_SECONDS).contains(&seconds) => {
-                write!(json, "\"{hour:02}:{minute:02}:{second:02}.{fraction:0width$}\"").ok()
+            Self::OfDay(_) if (0..DAY_SECONDS).contains(&seconds) => push_parts(&clock('"'), "\"", json),
+            Self::Utc(_) | Self::Local(_) if has_text(&date) => {
+                push_parts(&[('"', date.year, 4), ('-', date.month, 2), ('-', date.day, 2)], "", json);
+                push_parts(&clock('T'), if let Self::Utc(_) = self { "Z\"" } else { "\"" }, json);
             }
-            Self::Utc(_) if has_text(&date) => write!(json, "\"{time}.{fraction:0width$}Z\"").ok(),
-            Self::Local(_) if has_text(&date) => write!(json, "\"{time}.{fraction:0width$}\"").ok(),
-            _ => None,
+            _ => return None,
         }
+        Some(())
     }
 
     /// Avro's number for a text. `None` also if the text is more precise than the unit.
@@ -78,4 +83,17 @@ impl TimeType {
             zone.len() < rest.len() && self.parse(&format!("{seconds}{zone}")).is_some()
         })
     }
+}
+
+/// Appends numbers, each after a character and with zeros up to a width, and then `end`. A formatter would take longer than all
+/// other fields of a usual record.
+fn push_parts(parts: &[(char, i64, usize)], end: &str, json: &mut String) {
+    let mut buffer = NumBuffer::new();
+    for &(before, number, width) in parts {
+        let digits = number.format_into(&mut buffer);
+        json.push(before);
+        json.extend(std::iter::repeat_n('0', width.saturating_sub(digits.len())));
+        json.push_str(digits);
+    }
+    json.push_str(end);
 }

@@ -5,6 +5,7 @@ use std::fmt::{Display, Write};
 
 use types::base64;
 
+use super::message::{each_value, sorted};
 use super::well_known::{Form, form, has_null};
 use super::{DataError, TYPE, UNKNOWN, below, packed_type};
 use crate::data::{Note, Notes};
@@ -31,6 +32,22 @@ pub(in crate::protobuf) fn decode(
     Decoder { pool, notes, depth: 0, end_max }
         .message(message, &[Item::sized(0, data)], json)
         .inspect_err(|_| json.truncate(start))
+}
+
+/// The JSON of a field in a message at this depth, or of one of its values.
+pub(super) fn decode_field(
+    pool: &Pool,
+    depth: usize,
+    slot: &Slot,
+    is_repeated: bool,
+    items: &[Item<'_>],
+) -> Result<String, DataError> {
+    // An item has a tag, and a length or a number.
+    let size_bytes: usize = items.iter().map(|item| 2 + item.bytes.len()).sum();
+    let end_max = JSON_BYTES_MAX + JSON_BYTES_PER_BYTE * size_bytes;
+    let (decoder, mut json) = (Decoder { pool, notes: &Notes::default(), depth, end_max }, String::new());
+    let print = if is_repeated { Decoder::field } else { Decoder::value };
+    print(decoder, slot, items, &mut json).map(|()| json)
 }
 
 #[derive(Clone, Copy)]
@@ -67,7 +84,7 @@ impl Decoder<'_, '_> {
 
     /// Prints the rest of an object that has begun.
     fn members(self, id: Id, occurrences: &[Item<'_>], out: &mut String) -> Printed {
-        let (items, unknown) = self.sorted(id, occurrences)?;
+        let (items, unknown) = sorted(self.pool, id, occurrences)?;
         let mut written = items.chunk_by(|first, second| first.number == second.number).peekable();
         let mut never_absent = self.pool[id].never_absent.iter().copied().peekable();
         while let Some(number) =
@@ -91,39 +108,9 @@ impl Decoder<'_, '_> {
         Ok(())
     }
 
-    /// The items that count, by number, and the bytes of those that fit no field.
-    fn sorted<'d>(self, id: Id, occurrences: &[Item<'d>]) -> Result<(Vec<Item<'d>>, Vec<u8>), DataError> {
-        let (mut items, mut unknown) = (wire::items(occurrences)?, Vec::new());
-        let mut oneofs = BTreeMap::<usize, Vec<Item<'d>>>::new();
-        items.retain(|item| {
-            let fits = |slot: &&Slot| {
-                item.wire_type == slot.empty().wire_type
-                    || (item.wire_type == WireType::Sized && slot.can_be_packed())
-            };
-            match self.pool.slots.get(&(id, item.number)).filter(fits).map(|slot| slot.oneof) {
-                None => item.write(&mut unknown),
-                Some(None) => return true,
-                // A field of a oneof replaces the other fields.
-                Some(Some(oneof)) => {
-                    let chosen = oneofs.entry(oneof).or_default();
-                    if chosen.last().is_some_and(|earlier| earlier.number != item.number) {
-                        chosen.clear();
-                    }
-                    chosen.push(*item);
-                }
-            }
-            false
-        });
-        items.extend(oneofs.into_values().flatten());
-        if !items.is_sorted_by_key(|item| item.number) {
-            items.sort_by_key(|item| item.number);
-        }
-        Ok((items, unknown))
-    }
-
     /// The items of a message whose form in JSON has no place for unknown fields.
     fn only_known<'d>(self, id: Id, occurrences: &[Item<'d>]) -> Result<Vec<Item<'d>>, DataError> {
-        let (items, unknown) = self.sorted(id, occurrences)?;
+        let (items, unknown) = sorted(self.pool, id, occurrences)?;
         if unknown.is_empty() {
             Ok(items)
         } else {
@@ -139,18 +126,10 @@ impl Decoder<'_, '_> {
             return self.map(map, items, out);
         }
         out.push('[');
-        for item in items {
-            if item.wire_type == slot.empty().wire_type {
-                comma(out);
-                self.value(slot, &[*item], out)?;
-                continue;
-            }
-            let mut packed = item.bytes;
-            while !packed.is_empty() {
-                comma(out);
-                self.value(slot, &[slot.empty().read_value(&mut packed)?], out)?;
-            }
-        }
+        each_value(slot, items, |item| {
+            comma(out);
+            self.value(slot, &[item], out)
+        })?;
         out.push(']');
         Ok(())
     }

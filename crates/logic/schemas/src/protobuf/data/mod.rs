@@ -4,12 +4,16 @@
 
 mod decode;
 mod encode;
+mod message;
+mod unread;
 mod well_known;
 
 use super::built_in::POOL;
 use super::pool::{Id, Pool, ROOT};
+use crate::data::Fault;
 pub(super) use decode::decode;
-pub(super) use encode::encode;
+pub(super) use encode::{encode, encode_from};
+pub use unread::{List, Message, Unread};
 
 /// The most messages inside each other, as in Protobuf's own libraries.
 const DEPTH_MAX: usize = 100;
@@ -32,6 +36,13 @@ impl DataError {
             path: if self.path.is_empty() { name.to_owned() } else { format!("{name}/{}", self.path) },
             ..self
         }
+    }
+}
+
+impl From<Fault> for DataError {
+    fn from(fault: Fault) -> Self {
+        let (steps, reason) = fault.into_parts();
+        steps.iter().fold(reason.into(), |error: Self, step| error.inside(step))
     }
 }
 

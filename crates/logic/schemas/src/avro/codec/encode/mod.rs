@@ -1,25 +1,44 @@
-//! Writes a JSON value as binary data. An array or map is one block, as Avro's Java library writes it.
+//! Writes a value as binary data. An array or map is one block, as Avro's Java library writes it.
 
+mod records;
 mod unions;
 
 use std::collections::BTreeMap;
 
 use super::logical::Logical;
 use super::{AvroCodec, JsonStyle, deeper, scalars};
-use crate::avro::model::{Field, Kind, Record, TypeId};
-use crate::data::{Checked, DataError, Fault, Steps, rounding, varint};
-use crate::json::{Comments, Json, excerpt, quoted};
+use crate::avro::model::{Kind, TypeId};
+use crate::data::{Checked, DataError, Datum, Fault, Named, Source, Steps, Writer, rounding, varint};
+use crate::json::{Comments, Json};
 
 impl AvroCodec {
     /// Appends the value in `json` to `data`. An error can leave a part of the bytes there.
     pub fn encode(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
-        let (value, start) = (Json::parse(json, Comments::Refused)?, data.len());
+        let value = Json::parse(json, Comments::Refused)?;
+        Ok(self.write(style, Steps::for_text(json), data, |encoder, place| encoder.json(place, &value))?)
+    }
+
+    /// As [`Self::encode`]. `None` if the value may have to be tried with several branches, which needs its JSON.
+    pub fn encode_from(&self, source: &impl Source, style: JsonStyle, data: &mut Vec<u8>) -> Option<Checked> {
+        let steps = Steps::for_bytes(source.json_bytes());
+        (style == JsonStyle::Avro || !self.is_union())
+            .then(|| self.write(style, steps, data, |encoder, place| source.write(encoder, place)))
+    }
+
+    fn write(
+        &self,
+        style: JsonStyle,
+        steps: Steps,
+        data: &mut Vec<u8>,
+        write: impl FnOnce(&mut Encoder<'_>, Place) -> Checked,
+    ) -> Checked {
+        let start = data.len();
         let spelling = match style {
             JsonStyle::Plain => Spelling::Plain,
             JsonStyle::Avro => Spelling::Avro,
         };
-        Encoder { codec: self, spelling, data, steps: Steps::for_text(json), failed: BTreeMap::new() }
-            .value(&value, self.root, 0)?;
+        let mut encoder = Encoder { codec: self, spelling, data, steps, failed: BTreeMap::new() };
+        write(&mut encoder, Place { id: self.root, depth: 0 })?;
         if self.is_only_bytes() {
             let mut after_length = &data[start..];
             varint::take(&mut after_length);
@@ -46,19 +65,82 @@ struct Encoder<'a> {
     failed: BTreeMap<(*const Json, TypeId), usize>,
 }
 
-impl Encoder<'_> {
-    fn value(&mut self, value: &Json, id: TypeId, depth: usize) -> Checked {
+#[derive(Clone, Copy)]
+struct Place {
+    id: TypeId,
+    /// The arrays, maps and records around the value.
+    depth: usize,
+}
+
+impl Writer for Encoder<'_> {
+    type Place = Place;
+
+    #[inline]
+    fn scalar(&mut self, place: Place, datum: Datum<'_>) -> Checked {
+        let start = self.data.len();
+        let kind = match &self.codec.types[place.id].kind {
+            Kind::Union(branches) => self.evident_branch(place.id, branches, datum),
+            kind => Some(kind),
+        };
+        if kind.and_then(|kind| scalars::put(datum, kind, self.data)).is_some() {
+            return Ok(());
+        }
+        self.data.truncate(start);
+        self.json(place, &datum.to_json(|bytes| Json::String(scalars::latin1(bytes))))
+    }
+
+    fn json(&mut self, place: Place, value: &Json) -> Checked {
         self.steps.spend(1)?;
-        match (&self.codec.types[id].kind, value) {
-            (Kind::Union(branches), _) => self.union(value, id, branches, depth),
-            (Kind::Array(inner), Json::Array(items)) => self.array(items, *inner, deeper(depth)?),
-            (Kind::Map(inner), Json::Object(members)) => self.map(members, *inner, deeper(depth)?),
-            (Kind::Record(record), Json::Object(members)) => self.record(members, id, record, deeper(depth)?),
-            _ => self.scalar(value, id),
+        match (&self.codec.types[place.id].kind, value) {
+            (Kind::Union(branches), _) => self.union(value, place, branches),
+            (Kind::Array(_), Json::Array(items)) => self.array(place, items, Self::json),
+            (Kind::Map(_) | Kind::Record(_), Json::Object(members)) => {
+                self.object(place, members, |this, place, (_, value)| this.json(place, value))
+            }
+            _ => self.json_scalar(value, place.id),
         }
     }
 
-    fn scalar(&mut self, value: &Json, id: TypeId) -> Checked {
+    fn array<T>(
+        &mut self,
+        place: Place,
+        items: &[T],
+        mut write: impl FnMut(&mut Self, Place, &T) -> Checked,
+    ) -> Checked {
+        let Kind::Array(id) = self.codec.types[place.id].kind else {
+            return Err(self.no_container(place.id, &Json::Array(Vec::new())));
+        };
+        let inner = Place { id, depth: deeper(place.depth)? };
+        self.begin_block(items.len());
+        for (index, item) in items.iter().enumerate() {
+            write(self, inner, item).map_err(|fault| fault.in_item(index))?;
+        }
+        self.data.push(0);
+        Ok(())
+    }
+
+    #[inline]
+    fn object<T: Named>(
+        &mut self,
+        place: Place,
+        members: &[T],
+        mut write: impl FnMut(&mut Self, Place, &T) -> Checked,
+    ) -> Checked {
+        match (&self.codec.types[place.id].kind, members) {
+            (Kind::Record(record), _) => self.record(place, record, members, write),
+            (Kind::Map(id), _) => self.map(Place { id: *id, depth: deeper(place.depth)? }, members, write),
+            (Kind::Union(branches), [only])
+                if let Some(id) = self.labelled_branch(place.id, branches, only.name()) =>
+            {
+                write(self, Place { id, ..place }, only)
+            }
+            _ => Err(self.no_container(place.id, &Json::Object(Vec::new()))),
+        }
+    }
+}
+
+impl Encoder<'_> {
+    fn json_scalar(&mut self, value: &Json, id: TypeId) -> Checked {
         let (kind, plan) = (&self.codec.types[id].kind, &self.codec.plans[id]);
         let logical = plan.logical.filter(|_| self.spelling == Spelling::Plain);
         let mismatch = || scalars::mismatch(value, kind, logical, &plan.label);
@@ -81,21 +163,17 @@ impl Encoder<'_> {
         scalars::encode(value, kind, logical, self.data).ok_or_else(mismatch)
     }
 
-    fn array(&mut self, items: &[Json], inner: TypeId, depth: usize) -> Checked {
-        self.begin_block(items.len());
-        for (index, item) in items.iter().enumerate() {
-            self.value(item, inner, depth).map_err(|fault| fault.in_item(index))?;
-        }
-        self.data.push(0);
-        Ok(())
-    }
-
-    fn map(&mut self, members: &[(String, Json)], inner: TypeId, depth: usize) -> Checked {
-        self.begin_block(members.len());
-        for (key, value) in members {
-            self.steps.spend(key.len())?;
-            scalars::put_with_length(key.as_bytes(), self.data);
-            self.value(value, inner, depth).map_err(|fault| fault.in_member(key))?;
+    fn map<T: Named>(
+        &mut self,
+        values: Place,
+        entries: &[T],
+        mut write: impl FnMut(&mut Self, Place, &T) -> Checked,
+    ) -> Checked {
+        self.begin_block(entries.len());
+        for entry in entries {
+            self.steps.spend(entry.name().len())?;
+            scalars::put_with_length(entry.name().as_bytes(), self.data);
+            write(self, values, entry).map_err(|fault| fault.in_member(entry.name()))?;
         }
         self.data.push(0);
         Ok(())
@@ -107,53 +185,17 @@ impl Encoder<'_> {
         }
     }
 
-    fn record(&mut self, members: &[(String, Json)], id: TypeId, record: &Record, depth: usize) -> Checked {
-        for (field, given) in record.fields.iter().zip(self.in_order(members, id, record)?) {
-            let written = match (given, &field.default) {
-                (Some(value), _) => self.value(value, field.type_id, depth),
-                (None, Some(default)) if self.spelling != Spelling::Avro => {
-                    self.default(default, field, depth)
-                }
-                (None, _) => return Err(self.wrong_field(id, "needs the field", &field.name)),
-            };
-            written.map_err(|fault| fault.in_member(&field.name))?;
+    /// Says what the type accepts instead of an array or an object.
+    fn no_container(&self, id: TypeId, found: &Json) -> Fault {
+        let plan = &self.codec.plans[id];
+        match &self.codec.types[id].kind {
+            Kind::Union(branches) => self.no_candidate(found, branches),
+            kind => scalars::mismatch(
+                found,
+                kind,
+                plan.logical.filter(|_| self.spelling == Spelling::Plain),
+                &plan.label,
+            ),
         }
-        Ok(())
-    }
-
-    /// The given value of each field.
-    fn in_order<'j>(
-        &mut self,
-        members: &'j [(String, Json)],
-        id: TypeId,
-        record: &Record,
-    ) -> Checked<Vec<Option<&'j Json>>> {
-        self.steps.spend(record.fields.len() / 16)?;
-        let mut given = vec![None; record.fields.len()];
-        for (at, (name, value)) in members.iter().enumerate() {
-            self.steps.read(name)?;
-            let is_in_place = record.fields.get(at).is_some_and(|field| field.name == *name);
-            match if is_in_place { Some(&at) } else { record.positions.get(name) } {
-                Some(&position) => given[position] = Some(value),
-                None if self.spelling == Spelling::Default => {}
-                None => return Err(self.wrong_field(id, "has no field", name)),
-            }
-        }
-        Ok(given)
-    }
-
-    fn wrong_field(&self, record: TypeId, verb: &str, name: &str) -> Fault {
-        Fault::invalid(format!(
-            "the record {} {verb} {}",
-            excerpt(&self.codec.plans[record].label),
-            quoted(name)
-        ))
-    }
-
-    fn default(&mut self, default: &Json, field: &Field, depth: usize) -> Checked {
-        let outer = std::mem::replace(&mut self.spelling, Spelling::Default);
-        let written = self.value(default, field.type_id, depth);
-        self.spelling = outer;
-        written.map_err(|fault| fault.after("the default in the schema cannot be used: "))
     }
 }

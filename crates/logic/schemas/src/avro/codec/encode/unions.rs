@@ -3,9 +3,9 @@
 //! A candidate that has failed for an object is not tried for it again. Otherwise unions inside unions would take
 //! exponential time.
 
-use super::{Encoder, Spelling};
-use crate::avro::model::TypeId;
-use crate::data::{Checked, Fault, varint};
+use super::{Encoder, Place, Spelling};
+use crate::avro::model::{Kind, TypeId};
+use crate::data::{Checked, Datum, Fault, Writer, varint};
 use crate::json::{Json, listed};
 
 /// About the bytes of a remembered failure, so that the budget also bounds their memory.
@@ -14,8 +14,35 @@ const STEPS_TO_REMEMBER: usize = 48;
 /// The index of a branch, and the value for it.
 type Candidates<'a, 'j> = &'a mut dyn Iterator<Item = (usize, &'j Json)>;
 
-impl Encoder<'_> {
-    pub(super) fn union(&mut self, value: &Json, id: TypeId, branches: &[TypeId], depth: usize) -> Checked {
+impl<'a> Encoder<'a> {
+    /// Writes the index of the branch for a scalar, if no other branch could take it.
+    #[inline]
+    pub(super) fn evident_branch(
+        &mut self,
+        id: TypeId,
+        branches: &[TypeId],
+        datum: Datum<'_>,
+    ) -> Option<&'a Kind> {
+        let union = &self.codec.plans[id].union;
+        let index = match datum {
+            Datum::Null => union.null?,
+            _ => union.only.filter(|_| self.spelling == Spelling::Plain)?,
+        };
+        varint::put(index as i64, self.data);
+        Some(&self.codec.types[branches[index]].kind)
+    }
+
+    /// Writes the index of the branch that a wrapper names.
+    #[inline]
+    pub(super) fn labelled_branch(&mut self, id: TypeId, branches: &[TypeId], label: &str) -> Option<TypeId> {
+        let (plans, union) = (&self.codec.plans, &self.codec.plans[id].union);
+        let usual = union.only.filter(|only| *plans[branches[*only]].label == *label);
+        let index = usual.or_else(|| union.labelled(label))?;
+        varint::put(index as i64, self.data);
+        Some(branches[index])
+    }
+
+    pub(super) fn union(&mut self, value: &Json, Place { id, depth }: Place, branches: &[TypeId]) -> Checked {
         let union = &self.codec.plans[id].union;
         let wrapped = match value.as_object() {
             Some([(label, inner)]) => union.labelled(label).map(|index| (index, inner)),
@@ -38,7 +65,7 @@ impl Encoder<'_> {
         }
         for (index, inner) in candidates.skip(known) {
             varint::put(index as i64, self.data);
-            let attempt = self.value(inner, branches[index], depth);
+            let attempt = self.json(Place { id: branches[index], depth }, inner);
             let Some(fault) = self.steps.mismatch(attempt)? else { return Ok(()) };
             self.data.truncate(start);
             (failures, closest) = (failures + 1, Some(fault.or_deeper(closest)));
@@ -53,7 +80,7 @@ impl Encoder<'_> {
         })
     }
 
-    fn no_candidate(&self, value: &Json, branches: &[TypeId]) -> Fault {
+    pub(super) fn no_candidate(&self, value: &Json, branches: &[TypeId]) -> Fault {
         let labels = listed(&mut branches.iter().map(|&id| &*self.codec.plans[id].label));
         let wrapper = if self.spelling == Spelling::Avro { r#" as {"TYPE":VALUE}"# } else { "" };
         Fault::expected(&format!("a value of the union [{labels}]{wrapper}"), value)
