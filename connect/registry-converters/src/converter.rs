@@ -1,6 +1,7 @@
 //! A converter: its requests to the registry, and what it remembers of them.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 
 use bytes::Bytes;
 use connect_model::converters::JsonFormat;
@@ -10,15 +11,19 @@ use registry_client::{
     Encoded, Encoder, JsonStyle, Part, RegistryClient, RegistryError, SchemaChoice, SchemaId, SchemaSource,
     SchemaText, SubjectStrategy,
 };
-use schemas::Referenced;
 use schemas::payload::Payload;
+use schemas::{Codec, Referenced};
 
 use crate::error::ConversionError;
 use crate::numbering::Numbering;
 use crate::shape::{Form, Language, Outcome, Rules, Shape, failed};
-use crate::{avro, json_schema, protobuf, reading, writing};
+use crate::writing::Shaped;
+use crate::{avro, json_schema, protobuf, reading};
 
 const READERS_MAX: usize = 1000;
+
+/// By id, and by the indexes of a Protobuf message.
+type Readers = BTreeMap<(SchemaId, Vec<i32>), (Codec, Outcome<Shape>)>;
 
 /// Converts the keys or the values of one task. Only the first record with a schema waits for the registry.
 pub struct RegistryConverter {
@@ -31,8 +36,10 @@ pub struct RegistryConverter {
     strategies: [SubjectStrategy; 2],
     /// By topic.
     writers: SchemaCache<(Encoder, Shape), Text>,
-    /// By id, topic, and the indexes of a Protobuf message.
-    readers: BTreeMap<(SchemaId, Text, Vec<i32>), Outcome<Shape>>,
+    /// For the record that is being written.
+    buffer: Vec<u8>,
+    /// By topic.
+    readers: BTreeMap<Text, Readers>,
     /// The number of times that were cut to milliseconds.
     cut_times: u64,
     /// That number in the last warning.
@@ -86,6 +93,7 @@ impl RegistryConverter {
             fixed,
             strategies,
             writers: SchemaCache::default(),
+            buffer: Vec::new(),
             readers: BTreeMap::new(),
             cut_times: 0,
             told_cut_times: 0,
@@ -124,14 +132,13 @@ impl RegistryConverter {
             }
             (None, Some(kind)) => kind.into(),
         };
-        let is_known = self.writers.get_with(&schema, topic.clone(), || Err(())).is_ok();
-        let new = if is_known { None } else { Some(self.writer(topic, part, &schema).await?) };
-        let (encoder, shape) = self
-            .writers
-            .get_with(&schema, topic.clone(), || new.ok_or(()))
-            .expect("a look-up removes no entry that the last one has found");
-        let json = writing::write(Rules { part, ..self.rules }, shape, data.schema.as_ref(), &data.value)?;
-        Ok(Some(encoder.encode(&json.to_string(), JsonStyle::Avro).map_err(failed)?.into()))
+        let (rules, buffer) = (Rules { part, ..self.rules }, &mut self.buffer);
+        if let Ok(known) = self.writers.get_with(&schema, topic.clone(), || Err(())) {
+            return Ok(Some(encode(&rules, known, data, buffer)?));
+        }
+        let new = self.writer(topic, part, &schema).await?;
+        let Ok(new) = self.writers.get_with(&schema, topic.clone(), || Ok::<_, Infallible>(new));
+        Ok(Some(encode(&rules, new, data, &mut self.buffer)?))
     }
 
     /// The data in a key or a value.
@@ -139,35 +146,27 @@ impl RegistryConverter {
     /// # Errors
     /// The bytes have no known schema of this language, Connect has no such types, or the registry fails.
     pub async fn read(&mut self, encoded: Encoded<'_>) -> Result<Data, ConversionError> {
-        let decoded = self.client.decode(encoded, JsonStyle::Avro).await?;
+        let payload = Payload::read(encoded.header, encoded.bytes).map_err(failed)?;
         let indexes = match self.rules.language {
-            Language::Protobuf => {
-                Payload::read(encoded.header, encoded.bytes)
-                    .and_then(|it| it.indexes_and_data())
-                    .map_err(failed)?
-                    .0
-            }
-            Language::Avro | Language::Json => Vec::new(),
+            Language::Protobuf => payload.indexes_and_data().map(|(indexes, _)| indexes),
+            Language::Avro | Language::Json => Ok(Vec::new()),
         };
-        let key = (decoded.id, Text::new(encoded.topic), indexes);
-        if !self.readers.contains_key(&key) {
-            let shape = self
-                .shape(self.rules, decoded.id, &encoded.part.subject(encoded.topic), key.2.clone())
-                .await?;
-            if self.readers.len() >= READERS_MAX {
-                self.readers.clear();
-            }
-            self.readers.insert(key.clone(), shape);
+        let key = indexes.map(|indexes| (payload.id, indexes));
+        if let Some(known) = key.as_ref().ok().and_then(|key| self.readers.get(encoded.topic)?.get(key)) {
+            return Ok(decode(self.rules, known, &payload, &mut self.cut_times)?);
         }
-        Ok(match self.readers[&key].as_ref().map_err(DataError::clone)? {
-            Shape { form: Form::Untyped, .. } => {
-                Data::schemaless(JsonFormat::default().read(None, decoded.json.as_bytes())?)
-            }
-            shape => Data::new(
-                shape.schema.clone(),
-                reading::read(self.rules, shape, &decoded.json, &mut self.cut_times)?,
-            ),
-        })
+        // An unknown id, or data that its schema rejects, explains more than missing indexes do.
+        let codec = self.client.codec_of(encoded).await?;
+        reading::json_of(&codec, &payload)?;
+        let key = key.map_err(failed)?;
+        let shape =
+            self.shape(self.rules, key.0, &encoded.part.subject(encoded.topic), key.1.clone()).await?;
+        if self.readers.values().map(BTreeMap::len).sum::<usize>() >= READERS_MAX {
+            self.readers.clear();
+        }
+        let new =
+            self.readers.entry(Text::new(encoded.topic)).or_default().entry(key).or_insert((codec, shape));
+        Ok(decode(self.rules, new, &payload, &mut self.cut_times)?)
     }
 
     /// A warning for the task's status, if [`Self::read`] has changed a value since the last call.
@@ -255,6 +254,32 @@ impl RegistryConverter {
             .run(move || shape_of(rules, &found.schema.text, &texts.borrowed(), &indexes))
             .await)
     }
+}
+
+fn encode(
+    rules: &Rules,
+    (encoder, shape): &(Encoder, Shape),
+    data: &Data,
+    buffer: &mut Vec<u8>,
+) -> Outcome<Bytes> {
+    let source = Shaped::new(rules, shape, data.schema.as_ref(), &data.value)?;
+    buffer.clear();
+    encoder.append_from(&source, JsonStyle::Avro, buffer).map_err(failed)?;
+    Ok(Bytes::copy_from_slice(buffer))
+}
+
+fn decode(
+    rules: Rules,
+    (codec, shape): &(Codec, Outcome<Shape>),
+    payload: &Payload<'_>,
+    cut_times: &mut u64,
+) -> Outcome<Data> {
+    Ok(match shape.as_ref().map_err(DataError::clone)? {
+        Shape { form: Form::Untyped, .. } => {
+            Data::schemaless(JsonFormat::default().read(None, reading::json_of(codec, payload)?.as_bytes())?)
+        }
+        shape => Data::new(shape.schema.clone(), reading::read(rules, shape, codec, payload, cut_times)?),
+    })
 }
 
 pub(crate) fn text_of(rules: Rules, schema: &Schema) -> Outcome<SchemaText> {

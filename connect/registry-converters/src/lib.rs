@@ -1,7 +1,7 @@
 //! Confluent's converters for Avro, JSON Schema and Protobuf.
 //!
-//! `registry-client` converts between bytes and JSON. This crate adds, for each language, the text of a Connect schema, and the
-//! *shape* of a registered schema. One reader and one writer follow a shape between JSON and Connect's values.
+//! `schemas` has the codecs, and `registry-client` fetches them. This crate adds, for each language, the text of a Connect schema,
+//! and the *shape* of a registered schema. The reader and the writer follow a shape between a codec and Connect's values.
 
 mod avro;
 mod converter;
@@ -16,6 +16,8 @@ mod reading;
 mod round_trip_test;
 mod scalars;
 mod shape;
+#[cfg(test)]
+mod through_json_test;
 #[cfg(test)]
 mod unchanged_test;
 mod writing;

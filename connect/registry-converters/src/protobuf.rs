@@ -181,6 +181,7 @@ impl Parser {
         Ok(Member {
             name: field.name.clone(),
             json_name: field.json_name.clone(),
+            number: field.number,
             shape: shape.with(Schema::optional),
             default,
         })

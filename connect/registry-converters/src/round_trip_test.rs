@@ -8,8 +8,9 @@ use schemas::payload::Payload;
 use schemas::{Codec, Strictness};
 
 use crate::converter::{shape_of, text_of};
-use crate::shape::{Language, Rules};
-use crate::{reading, writing};
+use crate::reading;
+use crate::shape::{Language, Outcome, Rules, Shape, failed};
+use crate::writing::Shaped;
 
 pub(crate) fn rules(language: Language) -> Rules {
     Rules {
@@ -26,13 +27,41 @@ pub(crate) fn rules(language: Language) -> Rules {
     }
 }
 
-pub(crate) fn through_bytes(language: Language, text: &str, json: &str) -> String {
-    let (codec, mut bytes, mut decoded) =
-        (Codec::new(&language.schema_type(), text, &[]).unwrap(), Vec::new(), String::new());
-    codec.write_id(SchemaId::Number(1), &mut bytes);
-    codec.encode(json, JsonStyle::Avro, &mut bytes).unwrap();
-    codec.decode(&Payload::read(None, &bytes).unwrap(), JsonStyle::Avro, &mut decoded).unwrap();
-    decoded
+/// A codec with the shape of its schema.
+pub(crate) struct Registered {
+    pub(crate) rules: Rules,
+    pub(crate) codec: Codec,
+    pub(crate) shape: Shape,
+}
+
+impl Registered {
+    pub(crate) fn new(rules: Rules, text: &str) -> Outcome<Self> {
+        let shape = shape_of(rules, text, &[], &[])?;
+        Ok(Self { rules, codec: Codec::new(&rules.language.schema_type(), text, &[]).unwrap(), shape })
+    }
+
+    pub(crate) fn write(&self, schema: Option<&Schema>, value: &Value) -> Outcome<Vec<u8>> {
+        let source = Shaped::new(&self.rules, &self.shape, schema, value)?;
+        let mut bytes = self.id();
+        self.codec.encode_from(&source, JsonStyle::Avro, &mut bytes).map_err(failed)?;
+        Ok(bytes)
+    }
+
+    pub(crate) fn write_json(&self, json: &str) -> Outcome<Vec<u8>> {
+        let mut bytes = self.id();
+        self.codec.encode(json, JsonStyle::Avro, &mut bytes).map_err(failed)?;
+        Ok(bytes)
+    }
+
+    pub(crate) fn read(&self, bytes: &[u8], cut_times: &mut u64) -> Outcome<Value> {
+        reading::read(self.rules, &self.shape, &self.codec, &Payload::read(None, bytes).unwrap(), cut_times)
+    }
+
+    pub(crate) fn id(&self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        self.codec.write_id(SchemaId::Number(1), &mut bytes);
+        bytes
+    }
 }
 
 #[test]
@@ -71,22 +100,18 @@ fn every_type_comes_back_in_every_language() {
         let stored = schemas::Schema::parse(&language.schema_type(), &text, &[], Strictness::New)
             .unwrap()
             .normalized();
-        let shape = shape_of(rules(language), &stored, &[], &[]).unwrap();
-        let json = writing::write(rules(language), &shape, Some(&schema), &value).unwrap().to_string();
-        assert_eq!(
-            reading::read(rules(language), &shape, &through_bytes(language, &stored, &json), &mut 0).as_ref(),
-            Ok(&value),
-            "{stored}"
-        );
-        assert!(language == Language::Protobuf || shape.schema == schema, "{stored}");
+        let registered = Registered::new(rules(language), &stored).unwrap();
+        let bytes = registered.write(Some(&schema), &value).unwrap();
+        assert_eq!(registered.read(&bytes, &mut 0).as_ref(), Ok(&value), "{stored}");
+        assert!(language == Language::Protobuf || registered.shape.schema == schema, "{stored}");
     }
 }
 
 fn read(language: Language, text: &str, json: &str) -> String {
     let mut out = Vec::new();
-    let written = shape_of(rules(language), text, &[], &[]).and_then(|shape| {
-        let value = reading::read(rules(language), &shape, &through_bytes(language, text, json), &mut 0)?;
-        JsonFormat::default().write(Some(&shape.schema), &value, &mut out)
+    let written = Registered::new(rules(language), text).and_then(|registered| {
+        let value = registered.read(&registered.write_json(json).unwrap(), &mut 0)?;
+        JsonFormat::default().write(Some(&registered.shape.schema), &value, &mut out)
     });
     written.map_or_else(|error| error.to_string(), |()| String::from_utf8(out).unwrap())
 }

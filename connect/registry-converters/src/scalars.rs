@@ -1,10 +1,11 @@
-//! Values without parts, in the JSON of each language.
+//! Values without parts, as the codecs take them directly, and in the JSON of each language.
 
 use std::str::FromStr;
 
 use connect_model::java::float_text;
 use connect_model::settings::Rounding;
 use connect_model::{Data, Decimal, Logical, Schema, Type, Value};
+use schemas::Datum;
 use schemas::json::Json;
 use types::calendar::{Date, DateTime};
 use types::{base64, rfc3339};
@@ -17,6 +18,49 @@ pub(crate) const ZONED_TIMESTAMP: &str = "io.debezium.time.ZonedTimestamp";
 /// The schema of a time that Connect's own types cannot hold.
 pub(crate) fn fine_time(kind: Type, name: &str, time_type: &str) -> Schema {
     Schema::from(kind).named(name).with_version(1).with_parameters([(Schema::TIME_TYPE, time_type)])
+}
+
+/// `None` if the value has to be converted for `schema`, which [`to_json`] does.
+#[inline]
+pub(crate) fn to_datum<'a>(language: Language, schema: &Schema, value: &'a Value) -> Option<Datum<'a>> {
+    let is_time = |logical| schema.logical() == Some(logical) && language != Language::Protobuf;
+    Some(match (value, schema.kind()) {
+        (Value::Bytes(bytes), Type::Bytes) if schema.logical().is_none() => Datum::Bytes(bytes),
+        // The data of a JSON Schema has Java's digits.
+        (Value::Float32(number), Type::Float32) if language != Language::Json => Datum::Float(*number),
+        (Value::Float64(number), Type::Float64) if language != Language::Json => Datum::Double(*number),
+        (_, Type::Bytes | Type::Float32 | Type::Float64) => return None,
+        (Value::Boolean(truth), _) => Datum::Boolean(*truth),
+        (Value::String(text), _) => Datum::Text(text),
+        (Value::Date(days), _) if is_time(Logical::Date) => Datum::Integer((*days).into()),
+        (Value::Time(ms), _) if is_time(Logical::Time) => Datum::Integer((*ms).into()),
+        (Value::Timestamp(ms), _) if is_time(Logical::Timestamp) => Datum::Integer(*ms),
+        _ => Datum::Integer(value.as_i64()?),
+    })
+}
+
+/// `None` if `schema` does not take the value as it is. [`to_value`] then converts or rejects its JSON.
+#[inline]
+pub(crate) fn of_datum(schema: &Schema, datum: Datum<'_>) -> Option<Value> {
+    Some(match (datum.canonical(), schema.logical(), schema.kind()) {
+        (Datum::Null, ..) if schema.is_optional() => Value::Null,
+        (Datum::Integer(number), None, Type::Int8) => Value::Int8(number.try_into().ok()?),
+        (Datum::Integer(number), None, Type::Int16) => Value::Int16(number.try_into().ok()?),
+        (Datum::Integer(number), None, Type::Int32) => Value::Int32(number.try_into().ok()?),
+        (Datum::Integer(number), None, Type::Int64) => Value::Int64(number),
+        (Datum::Integer(days), Some(Logical::Date), _) => Value::Date(days.try_into().ok()?),
+        (Datum::Integer(ms), Some(Logical::Time), _) => Value::Time(ms.try_into().ok()?),
+        (Datum::Integer(ms), Some(Logical::Timestamp), _) => Value::Timestamp(ms),
+        (Datum::Float(number), None, Type::Float32) => Value::Float32(number),
+        (Datum::Double(number), None, Type::Float64) => Value::Float64(number),
+        (Datum::Boolean(truth), None, Type::Boolean) => Value::Boolean(truth),
+        (Datum::Text(text), None, Type::String) => text.into(),
+        (Datum::Bytes(bytes), None, Type::Bytes) => Value::Bytes(bytes::Bytes::copy_from_slice(bytes)),
+        (Datum::Bytes(bytes), Some(Logical::Decimal { scale }), _) => {
+            Decimal::from_bytes(bytes, scale)?.into()
+        }
+        _ => return None,
+    })
 }
 
 /// `None` for a value with parts, and for a decimal that would lose digits in `schema`.
@@ -76,6 +120,7 @@ pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Opt
 }
 
 /// Whether a registered schema of another type would change the value more than `rounding` allows. `own` is the value's schema.
+#[inline]
 pub(crate) fn is_changed(
     value: &Value,
     own: Option<&Schema>,
@@ -212,7 +257,7 @@ pub(crate) fn default_of(language: Language, schema: &Schema) -> Option<Json> {
     to_json(language, schema, schema.default_value())
 }
 
-fn of_bytes(language: Language, bytes: &[u8]) -> Json {
+pub(crate) fn of_bytes(language: Language, bytes: &[u8]) -> Json {
     Json::String(if language == Language::Avro {
         bytes.iter().copied().map(char::from).collect()
     } else {

@@ -71,6 +71,8 @@ pub(crate) enum Form {
 pub(crate) struct Member {
     pub(crate) name: String,
     pub(crate) json_name: String,
+    /// For Protobuf, the number of the field; otherwise 0.
+    pub(crate) number: i32,
     pub(crate) shape: Shape,
     /// What a missing member stands for.
     pub(crate) default: Json,
@@ -78,7 +80,7 @@ pub(crate) struct Member {
 
 impl Member {
     pub(crate) fn new(name: &str, shape: Shape) -> Self {
-        Self { name: name.to_owned(), json_name: name.to_owned(), shape, default: Json::Null }
+        Self { name: name.to_owned(), json_name: name.to_owned(), number: 0, shape, default: Json::Null }
     }
 }
 

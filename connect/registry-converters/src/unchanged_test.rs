@@ -5,9 +5,8 @@ use connect_model::{Decimal, Field, Logical, Schema, Type, Value};
 use types::rfc3339;
 
 use crate::converter::{shape_of, text_of};
-use crate::round_trip_test::{rules, through_bytes};
+use crate::round_trip_test::{Registered, rules};
 use crate::shape::{Language, Outcome, Rules};
-use crate::{reading, writing};
 
 const LANGUAGES: [Language; 3] = [Language::Avro, Language::Json, Language::Protobuf];
 
@@ -16,11 +15,8 @@ fn round_trip(rules: Rules, own: &Schema, registered: &Schema, values: &[Value])
     let row = |field: &Schema| {
         Schema::structure((0..values.len()).map(|at| Field::new(format!("c{at}"), field.clone())))
     };
-    let language = rules.language;
-    let text = text_of(rules, &row(registered)?)?.text;
-    let shape = shape_of(rules, &text, &[], &[])?;
-    let json = writing::write(rules, &shape, Some(&row(own)?), &Value::Struct(values.into()))?;
-    reading::read(rules, &shape, &through_bytes(language, &text, &json.to_string()), &mut 0)
+    let registered = Registered::new(rules, &text_of(rules, &row(registered)?)?.text)?;
+    registered.read(&registered.write(Some(&row(own)?), &Value::Struct(values.into()))?, &mut 0)
 }
 
 /// Checks required fields, and optional ones with a default. The texts tell the two zeros apart, and find NaN equal to itself.
@@ -123,9 +119,10 @@ fn a_setting_lets_a_registered_schema_round() {
 
 #[test]
 fn json_is_read_by_its_value_and_into_the_branch_that_keeps_it() {
-    let read = |schema, json| {
+    let read = |schema, json: &str| {
         let rules = Rules { drops_unknown: true, ..rules(Language::Json) };
-        reading::read(rules, &shape_of(rules, schema, &[], &[]).unwrap(), json, &mut 0).ok()
+        let registered = Registered::new(rules, schema).unwrap();
+        registered.read(&[&registered.id(), json.as_bytes()].concat(), &mut 0).ok()
     };
     for json in ["1000", "1000.0", "1e3"] {
         assert_eq!(read(r#"{"type":"integer"}"#, json), Some(Value::Int64(1000)));
@@ -177,9 +174,9 @@ fn a_fine_time_of_protobuf_is_kept_or_counted() {
         (exact, last, 1, [last.into(), Value::Int64(1_000_000_001)], 0),
     ] {
         let json = format!(r#"{{"at":"{at}","daily":{{"seconds":1,"nanos":{nanos}}}}}"#);
-        let shape = shape_of(rules, text, &[], &[]).unwrap();
+        let registered = Registered::new(rules, text).unwrap();
         let mut cut_times = 0;
-        let read = reading::read(rules, &shape, &through_bytes(rules.language, text, &json), &mut cut_times);
+        let read = registered.read(&registered.write_json(&json).unwrap(), &mut cut_times);
         assert_eq!((read, cut_times), (Ok(Value::Struct(values.into())), count));
     }
 }

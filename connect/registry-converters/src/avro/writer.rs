@@ -6,7 +6,7 @@ use schemas::avro::JsonStyle;
 use schemas::{Codec, SchemaType};
 
 use crate::shape::{Language, Rules, Shape, failed};
-use crate::writing;
+use crate::writing::Shaped;
 
 /// Writes the values of one schema. Null stays null.
 pub struct AvroWriter {
@@ -51,7 +51,7 @@ impl AvroWriter {
     /// # Errors
     /// The value does not fit the schema.
     pub fn write(&self, value: &Value, out: &mut Vec<u8>) -> Result<(), DataError> {
-        let json = writing::write(self.rules, &self.shape, Some(&self.schema), value)?;
-        self.codec.encode(&json.to_string(), JsonStyle::Avro, out).map_err(failed)
+        let source = Shaped::new(&self.rules, &self.shape, Some(&self.schema), value)?;
+        self.codec.encode_from(&source, JsonStyle::Avro, out).map_err(failed)
     }
 }

@@ -1,4 +1,4 @@
-//! From JSON to a value of Connect.
+//! JSON: the data of a JSON Schema, defaults, and the values for which Avro and Protobuf have no direct rule.
 
 use std::collections::BTreeMap;
 
@@ -6,31 +6,18 @@ use connect_model::settings::Rounding;
 use connect_model::{Map, Type, Value};
 use schemas::json::{Comments, Json};
 
+use super::{Reader, misfit, oneof};
 use crate::scalars::{is_cut, to_value};
-use crate::shape::{Form, Language, Member, Outcome, Rules, Shape, failed};
-
-/// Adds the times that are cut to milliseconds to `cut_times`.
-pub(crate) fn read(rules: Rules, shape: &Shape, text: &str, cut_times: &mut u64) -> Outcome<Value> {
-    let json = Json::parse(text, Comments::Allowed).map_err(failed)?;
-    Reader { rules, steps_left: 1_000_000 + 4 * text.len(), cut_times }.value(shape, &json)
-}
-
-struct Reader<'a> {
-    rules: Rules,
-    /// Missing members and the branches of unions cost work that the size of a record does not show.
-    steps_left: usize,
-    cut_times: &'a mut u64,
-}
+use crate::shape::{Form, Language, Member, Outcome, Shape, failed};
 
 impl Reader<'_> {
-    fn value(&mut self, shape: &Shape, json: &Json) -> Outcome<Value> {
+    pub(super) fn text(&mut self, shape: &Shape, text: &str) -> Outcome<Value> {
+        self.value(shape, &Json::parse(text, Comments::Allowed).map_err(failed)?)
+    }
+
+    pub(super) fn value(&mut self, shape: &Shape, json: &Json) -> Outcome<Value> {
         self.spend(1 + json.as_str().map_or(0, str::len) / 32)?;
-        let misfit = || {
-            failed(format!(
-                "the value is no {}",
-                shape.schema.logical().map_or(shape.schema.kind().name(), |it| it.name())
-            ))
-        };
+        let misfit = || misfit(shape);
         match (&shape.form, json) {
             (_, Json::Null) => shape.schema.check(&Value::Null).map(|()| Value::Null),
             // In the binary languages, a double has no other digits than its own.
@@ -118,18 +105,12 @@ impl Reader<'_> {
     fn members(&mut self, members: &[Member], unread: &mut BTreeMap<&str, &Json>) -> Outcome<Vec<Value>> {
         let mut read = |member: &Member| match &member.shape.form {
             Form::Union(branches) if self.rules.language == Language::Protobuf => {
-                let values = self.members(branches, unread)?;
-                Ok(if values.iter().all(Value::is_null) { Value::Null } else { Value::Struct(values) })
+                self.members(branches, unread).map(oneof)
             }
             _ => {
                 self.value(&member.shape, unread.remove(member.json_name.as_str()).unwrap_or(&member.default))
             }
         };
         members.iter().map(|member| read(member).map_err(|error| error.in_field(&member.name))).collect()
-    }
-
-    fn spend(&mut self, steps: usize) -> Outcome<()> {
-        self.steps_left = self.steps_left.saturating_sub(steps);
-        if self.steps_left == 0 { Err(failed("the record needs too much work for its size")) } else { Ok(()) }
     }
 }

@@ -1,0 +1,90 @@
+//! Avro's binary data. A shape has the parts of its schema in their order, so no field is looked up.
+
+use connect_model::{Map, Value};
+use schemas::Datum;
+use schemas::avro::{Cursor, Piece, Place};
+
+use super::{Reader, corrupt, misfit};
+use crate::scalars::{of_bytes, of_datum};
+use crate::shape::{Form, Language, Member, Outcome, Shape};
+
+impl Reader<'_> {
+    pub(super) fn avro(
+        &mut self,
+        mut shape: &Shape,
+        cursor: &mut Cursor<'_>,
+        place: Place,
+    ) -> Outcome<Value> {
+        let mut piece = cursor.piece(place).map_err(corrupt)?;
+        if let (Form::Labelled(_, inner), Piece::Branch(branch)) = (&shape.form, &piece) {
+            (shape, piece) = (inner, cursor.piece(*branch).map_err(corrupt)?);
+        }
+        match (&shape.form, piece) {
+            (_, Piece::Scalar(datum)) => self.avro_scalar(shape, datum),
+            (Form::Struct(members), Piece::Record(fields)) => {
+                self.spend(1 + members.len())?;
+                let mut values = Vec::with_capacity(members.len());
+                for (member, field) in members.iter().zip(fields) {
+                    values.push(self.avro_field(member, cursor, field)?);
+                }
+                Ok(Value::Struct(values))
+            }
+            (Form::Union(branches), Piece::Branch(branch)) => {
+                self.spend(1 + branches.len())?;
+                let label = cursor.label(branch);
+                let at = branches.iter().position(|it| it.json_name == label).ok_or_else(|| misfit(shape))?;
+                let mut values = vec![Value::Null; branches.len()];
+                values[at] = self.avro_field(&branches[at], cursor, branch)?;
+                Ok(Value::Struct(values))
+            }
+            (Form::Array(items), Piece::Array(item)) => {
+                self.items(cursor, |this, cursor| this.avro(items, cursor, item)).map(Value::Array)
+            }
+            (Form::Object(parts), Piece::Map(value)) => {
+                let entries = self.items(cursor, |this, cursor| {
+                    let key =
+                        this.avro_scalar(&parts[0].shape, Datum::Text(cursor.key().map_err(corrupt)?))?;
+                    Ok((key, this.avro(&parts[1].shape, cursor, value)?))
+                });
+                Ok(Map::from_iter(entries?).into())
+            }
+            (Form::Entries(parts), Piece::Array(entry)) => {
+                let entries = self.items(cursor, |this, cursor| {
+                    let Piece::Record(mut fields) = cursor.piece(entry).map_err(corrupt)? else {
+                        return Err(misfit(shape));
+                    };
+                    let (key, value) = fields.next().zip(fields.next()).ok_or_else(|| misfit(shape))?;
+                    Ok((this.avro(&parts[0].shape, cursor, key)?, this.avro(&parts[1].shape, cursor, value)?))
+                });
+                Ok(Map::from_iter(entries?).into())
+            }
+            _ => Err(misfit(shape)),
+        }
+    }
+
+    #[inline]
+    fn avro_scalar(&mut self, shape: &Shape, datum: Datum<'_>) -> Outcome<Value> {
+        match of_datum(&shape.schema, datum) {
+            Some(value) => self.spend_on(datum).map(|()| value),
+            None => self.value(shape, &datum.to_json(|bytes| of_bytes(Language::Avro, bytes))),
+        }
+    }
+
+    #[inline]
+    fn avro_field(&mut self, member: &Member, cursor: &mut Cursor<'_>, place: Place) -> Outcome<Value> {
+        self.avro(&member.shape, cursor, place).map_err(|error| error.in_field(&member.name))
+    }
+
+    fn items<T>(
+        &mut self,
+        cursor: &mut Cursor<'_>,
+        mut read: impl FnMut(&mut Self, &mut Cursor<'_>) -> Outcome<T>,
+    ) -> Outcome<Vec<T>> {
+        self.spend(1)?;
+        let (mut items, mut left) = (Vec::new(), 0);
+        while cursor.has_item(&mut left).map_err(corrupt)? {
+            items.push(read(self, cursor)?);
+        }
+        Ok(items)
+    }
+}
