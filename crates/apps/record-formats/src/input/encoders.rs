@@ -33,7 +33,7 @@ impl Encoders {
     /// # Errors
     /// Why the key or the value does not fit its schema.
     pub fn encode_record(&mut self, record: RecordToProduce) -> Result<RecordToProduce, String> {
-        let Line { key, value, headers, timestamp } = self.encode(Line::of_json(record))?;
+        let Line { key, value, headers, timestamp } = self.encode(Line::of_json(record), None)?;
         let [key, value] = [key, value].map(|bytes| bytes.map(Cow::into_owned));
         Ok(RecordToProduce { key, value, headers: headers.into_owned(), timestamp })
     }
@@ -45,7 +45,17 @@ impl Encoders {
             && self.value.as_ref().is_some_and(|encoder| encoder.encode(r#""""#, self.style).is_err())
     }
 
-    pub(super) fn encode(&mut self, line: Line<'_>) -> Result<Line<'static>, String> {
+    /// Whether the value of a row is encoded from its cells.
+    pub(super) fn takes_cells(&self) -> bool {
+        self.value.is_some() && self.typed_columns.is_some()
+    }
+
+    /// `cells` are the names and the cells of a row, in place of the value of `line`.
+    pub(super) fn encode(
+        &mut self,
+        line: Line<'_>,
+        cells: Option<&[(&str, &str)]>,
+    ) -> Result<Line<'static>, String> {
         let mut headers = line.headers.into_owned();
         let mut encode = |part: Part, encoder: &Option<Encoder>, bytes: Option<&[u8]>| {
             let (Some(encoder), Some(bytes)) = (encoder, bytes) else { return Ok(bytes.map(<[u8]>::to_vec)) };
@@ -54,12 +64,15 @@ impl Encoders {
             let text = str::from_utf8(bytes).map_err(|_| {
                 format!("the {} is not UTF-8; --encoding names another encoding", part.name())
             })?;
-            let encoded = match (part, &mut self.typed_columns) {
-                (Part::Value, Some(typed)) => typed.encode(encoder, text, self.style),
+            let encoded = match (part, &mut self.typed_columns, cells) {
+                (Part::Value, Some(typed), Some(cells)) => typed.encode(encoder, cells, self.style),
                 _ => json_or_text(encoder, text, self.style).map_err(Misfit::Schema),
             };
             encoded.map(Some).map_err(|misfit| match misfit {
-                Misfit::Schema(error) => refusal(encoder, part, text, &error),
+                Misfit::Schema(error) => {
+                    let is_row = part == Part::Value && cells.is_some();
+                    refusal(encoder, part, (!is_row).then_some(text), &error)
+                }
                 Misfit::Twofold(reason) => reason,
             })
         };
@@ -90,11 +103,14 @@ fn json_or_text(encoder: &Encoder, text: &str, style: JsonStyle) -> Result<Vec<u
     }
 }
 
-fn refusal(encoder: &Encoder, part: Part, text: &str, error: &DataError) -> String {
+/// A row has no `text`.
+fn refusal(encoder: &Encoder, part: Part, text: Option<&str>, error: &DataError) -> String {
     let part = part.name();
-    match (error, text.trim(), encoder.subject.as_ref().zip(encoder.version)) {
-        (DataError::Syntax(_), "", _) => format!("the {part} is empty, which is not JSON"),
-        (DataError::Syntax(_), "{" | "[", _) => "the JSON has several lines: add --json-values".to_owned(),
+    match (error, text.map(str::trim), encoder.subject.as_ref().zip(encoder.version)) {
+        (DataError::Syntax(_), Some(""), _) => format!("the {part} is empty, which is not JSON"),
+        (DataError::Syntax(_), Some("{" | "["), _) => {
+            "the JSON has several lines: add --json-values".to_owned()
+        }
         (DataError::Syntax(_), ..) => format!("the {part} is {error}"),
         (.., Some((subject, version))) => {
             format!("the {part} does not fit version {version} of {subject}: {error}")

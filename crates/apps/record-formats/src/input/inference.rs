@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use schemas::json::{Comments, Json};
+use schemas::json::Json;
+use types::rfc3339;
 
 use super::reading::{Chunk, Form};
-use super::spelling::{Number, Spelling, field_names};
-use super::typed_columns::{TypedColumns, boolean};
+use super::spelling::{Number, Spelling, boolean, field_names, plain_integer};
+use super::typed_columns::TypedColumns;
 use crate::datetime::{self, CellTime, DateOrder};
 
 /// A double keeps so many decimal digits.
@@ -86,23 +87,29 @@ impl Inference {
 
     /// Looks at further rows.
     pub fn add(&mut self, chunk: &Chunk, form: &Form) {
-        for (.., line) in chunk.records(form) {
-            self.add_row(&String::from_utf8_lossy(line.value.as_deref().unwrap_or_default()));
+        let Some(table) = &chunk.table else { return };
+        let mut cells = Vec::new();
+        for row in 0..chunk.count(form) as usize {
+            table.copy_row(row, &mut cells);
+            self.add_row(&cells);
         }
     }
 
-    fn add_row(&mut self, row: &str) {
-        let Ok(Json::Object(cells)) = Json::parse(row, Comments::Refused) else { return };
+    fn add_row(&mut self, cells: &[(&str, &str)]) {
         self.rows += 1;
-        for (at, (name, cell)) in cells.into_iter().enumerate() {
+        for (at, (name, cell)) in cells.iter().copied().enumerate() {
             let is_in_place = self.columns.get(at).is_some_and(|it| it.name == name);
             let known =
                 if is_in_place { Some(at) } else { self.columns.iter().position(|it| it.name == name) };
             let at = known.unwrap_or_else(|| {
-                self.columns.push(Column { name, mark: self.spelling.decimal_mark, ..Column::default() });
+                self.columns.push(Column {
+                    name: name.to_owned(),
+                    mark: self.spelling.decimal_mark,
+                    ..Column::default()
+                });
                 self.columns.len() - 1
             });
-            self.columns[at].add(cell.as_str().unwrap_or_default().trim(), &self.spelling);
+            self.columns[at].add(cell.trim(), &self.spelling);
         }
     }
 
@@ -179,6 +186,9 @@ impl Column {
     }
 
     fn kind_of(&mut self, cell: &str, spelling: &Spelling) -> Result<Kind, (Kind, String)> {
+        if let Some(kind) = evident_kind(cell) {
+            return Ok(kind);
+        }
         if cell.len() > 1 && boolean(cell).is_some() {
             return Ok(Kind::Boolean);
         }
@@ -251,8 +261,27 @@ impl Column {
     }
 }
 
+/// The kind of a cell that is spelled as programs write it. Most cells are, and the rules for all others are slow.
+fn evident_kind(cell: &str) -> Option<Kind> {
+    if plain_integer(cell).is_some() {
+        return (cell.len() <= DOUBLE_DIGITS).then_some(Kind::Long);
+    }
+    if cell.starts_with('0') {
+        return None;
+    }
+    match cell.strip_suffix('Z') {
+        Some(_) => rfc3339::strict_instant(cell)
+            .filter(|it| it.is_exact && it.nanos % 1000 == 0)
+            .map(|_| Kind::Instant),
+        None => rfc3339::days(cell).map(|_| Kind::Date),
+    }
+}
+
 /// Whether a double gives the significant digits back.
 fn is_kept_by_double(json: &str) -> bool {
+    if json.len() <= DOUBLE_DIGITS && !json.contains(['e', 'E']) {
+        return true;
+    }
     let number: f64 = json.parse().unwrap_or(f64::NAN);
     number.is_finite() && digits(json) == digits(&format!("{number:e}"))
 }
@@ -299,7 +328,7 @@ mod tests {
 
     fn schema(cells: &str) -> Result<String, String> {
         let mut inference = Inference::new(Spelling::default());
-        cells.split(';').for_each(|cell| inference.add_row(&format!(r#"{{"a":"{cell}"}}"#)));
+        cells.split(';').for_each(|cell| inference.add_row(&[("a", cell)]));
         inference.finish("t").map(|(schema, _)| schema)
     }
 
@@ -329,6 +358,8 @@ mod tests {
             ("21.11.2026;3.7.1961", Kind::Date),
             ("2026-11-21;2026-11-21 09:30", Kind::LocalTime),
             ("2026-11-21T09:30:00Z", Kind::Instant),
+            ("2026-11-21T09:30:00.0000001Z", Kind::Text),
+            ("0999-11-21", Kind::Text),
             ("01/02/2026;soon", Kind::Text),
             ("01/02/2026;13/04/2026", Kind::Date),
             ("192.168.100.200;10.100.100.100", Kind::Text),
@@ -342,7 +373,7 @@ mod tests {
     #[test]
     fn the_dates_of_one_column_do_not_decide_another() {
         let mut inference = Inference::new(Spelling::default());
-        inference.add_row(r#"{"a":"13/04/2026","b":"01/02/2026"}"#);
+        inference.add_row(&[("a", "13/04/2026"), ("b", "01/02/2026")]);
         assert!(inference.finish("t").is_err_and(|doubt| doubt.starts_with("the column b")));
     }
 

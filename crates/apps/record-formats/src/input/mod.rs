@@ -19,6 +19,7 @@ mod separators;
 mod skipped;
 mod sources;
 mod spelling;
+mod table;
 mod typed_columns;
 
 pub use columns::Columns;

@@ -1,6 +1,6 @@
 //! Reads the inputs in a separate thread, and sends the records in chunks: this limits the memory and the number of wake-ups.
 
-use std::cell::RefCell;
+use std::cell::{RefCell, RefMut};
 use std::io::{self, Read};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use super::objects::ObjectFormat;
 use super::place::{Place, Unit};
 use super::rows::RowFormat;
 use super::sources::{Encoded, Input};
+use super::table::{Name, Table};
 use super::{format_hint, lines, objects, rows, skipped};
 
 /// The maximum number of waiting chunks.
@@ -44,6 +45,8 @@ pub struct InputError {
 pub struct Chunk {
     pub(crate) file: Option<Arc<str>>,
     contents: Contents,
+    /// The values of the records, if they are whole rows.
+    pub(super) table: Option<Table>,
 }
 
 #[derive(Debug)]
@@ -62,13 +65,16 @@ impl Chunk {
     pub fn size(&self) -> usize {
         match &self.contents {
             Contents::Lines(text, _) => text.len(),
-            Contents::Parsed(_, records) => records.iter().map(|(_, record)| record.size()).sum(),
+            Contents::Parsed(_, records) => {
+                records.iter().map(|(_, record)| record.size()).sum::<usize>()
+                    + self.table.as_ref().map_or(0, Table::size)
+            }
         }
     }
 
     /// The number of its records.
     pub fn count(&self, form: &Form) -> u64 {
-        self.records(form).count() as u64
+        self.stored(form).count() as u64
     }
 
     /// For the first chunk of plain lines: the option that is probably missing, if the lines look like JSON or CSV.
@@ -89,12 +95,17 @@ impl Chunk {
 
     /// Its records with their schemas, up to the first that does not fit; and the error of that record.
     pub fn encoded(&self, form: &Form, encoders: &mut Encoders) -> (Self, Option<InputError>) {
-        let (mut records, mut error) = (Vec::new(), None);
-        for (unit, number, record) in self.records(form) {
+        let (mut records, mut error, mut cells) = (Vec::new(), None, Vec::new());
+        let table = self.table.as_ref().filter(|_| encoders.takes_cells());
+        let read = if table.is_some() { self.stored(form) } else { self.records(form) };
+        for (row, (unit, number, record)) in read.enumerate() {
             if matches!(form, Form::Lines(_)) && encoders.means_nothing(&record) {
                 continue;
             }
-            match encoders.encode(record) {
+            if let Some(table) = table {
+                table.copy_row(row, &mut cells);
+            }
+            match encoders.encode(record, table.map(|_| &cells[..])) {
                 Ok(record) => records.push((number, record)),
                 Err(reason) => {
                     error =
@@ -104,7 +115,7 @@ impl Chunk {
             }
         }
         let unit = if let Contents::Parsed(unit, _) = self.contents { unit } else { Unit::Line };
-        (Self { file: self.file.clone(), contents: Contents::Parsed(unit, records) }, error)
+        (Self { file: self.file.clone(), contents: Contents::Parsed(unit, records), table: None }, error)
     }
 
     /// Its records in order.
@@ -112,6 +123,14 @@ impl Chunk {
         &'a self,
         form: &'a Form,
     ) -> Box<dyn Iterator<Item = Numbered<'a>> + Send + 'a> {
+        let Some(table) = &self.table else { return self.stored(form) };
+        Box::new(self.stored(form).enumerate().map(|(row, (unit, number, record))| {
+            (unit, number, Line { value: Some(table.object(row).into()), ..record })
+        }))
+    }
+
+    /// [`Self::records`] without the values that are in the table.
+    fn stored<'a>(&'a self, form: &'a Form) -> Box<dyn Iterator<Item = Numbered<'a>> + Send + 'a> {
         match (&self.contents, form) {
             (Contents::Lines(text, first), Form::Lines(format)) => {
                 let numbered = (*first..).zip(lines::split(text));
@@ -176,11 +195,11 @@ impl Output {
 
     /// Sends complete lines; false if the receiver is gone.
     pub(super) fn lines(&self, text: Vec<u8>, first: u64) -> bool {
-        self.send(Contents::Lines(text, first))
+        self.send(Contents::Lines(text, first), None)
     }
 
-    fn send(&self, contents: Contents) -> bool {
-        self.sender.blocking_send(Ok(Chunk { file: self.file.clone(), contents })).is_ok()
+    fn send(&self, contents: Contents, table: Option<Table>) -> bool {
+        self.sender.blocking_send(Ok(Chunk { file: self.file.clone(), contents, table })).is_ok()
     }
 }
 
@@ -188,24 +207,32 @@ impl Output {
 #[derive(Clone, Debug)]
 pub(super) struct Parsed {
     records: Rc<RefCell<Vec<(u64, Line<'static>)>>>,
+    table: Rc<RefCell<Option<Table>>>,
     unit: Unit,
     output: Output,
 }
 
 impl Parsed {
     pub(super) fn new(unit: Unit, output: Output) -> Self {
-        Self { records: Rc::default(), unit, output }
+        Self { records: Rc::default(), table: Rc::default(), unit, output }
     }
 
     pub(super) fn push(&self, number: u64, record: Line<'static>) {
         self.records.borrow_mut().push((number, record));
     }
 
+    /// The cells of the records that are not sent yet.
+    pub(super) fn table(&self, names: &Arc<[Name]>) -> RefMut<'_, Table> {
+        RefMut::map(self.table.borrow_mut(), |table| {
+            table.get_or_insert_with(|| Table::new(Arc::clone(names)))
+        })
+    }
+
     /// # Errors
     /// `BrokenPipe` if the receiver is gone.
     pub(super) fn hand_over(&self) -> io::Result<()> {
         let records = self.records.take();
-        if records.is_empty() || self.output.send(Contents::Parsed(self.unit, records)) {
+        if records.is_empty() || self.output.send(Contents::Parsed(self.unit, records), self.table.take()) {
             return Ok(());
         }
         Err(io::ErrorKind::BrokenPipe.into())

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io::{Cursor, Read};
+use std::sync::Arc;
 
 use csv::ByteRecord;
 use terminal::output::words;
@@ -13,6 +14,7 @@ use super::line::Line;
 use super::place::Unit;
 use super::reading::{InputError, Output, Parsed};
 use super::separators::{self, SEPARATOR_LINE};
+use super::table::Name;
 
 /// How many rows after a short header are read before the first record is sent.
 const ROWS_AHEAD: usize = 10;
@@ -76,14 +78,14 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
         while format.allows_short_rows && row.len() < names.len() {
             row.push_field(b"");
         }
-        parsed.push(number, header.record(&row).map_err(|reason| (number, reason))?);
+        parsed.push(number, header.record(&row, parsed).map_err(|reason| (number, reason))?);
     }
     Ok(())
 }
 
 /// The next row and its number. Spreadsheets save empty rows below a table.
 fn next_filled(rows: &mut Rows<impl Read>) -> Result<Option<(u64, ByteRecord)>, (u64, String)> {
-    let mut row = ByteRecord::new();
+    let mut row = ByteRecord::with_capacity(256, 32);
     while rows.read(&mut row).map_err(|reason| (rows.number, reason))? {
         if filled(&row) > 0 {
             return Ok(Some((rows.number, row)));
@@ -132,16 +134,9 @@ fn read_ahead(
 
 /// The header, and the positions of the columns with a meaning.
 struct Header {
-    names: Vec<Name>,
+    names: Arc<[Name]>,
     columns: Columns<usize>,
     empty_is_null: bool,
-}
-
-struct Name {
-    /// As in a JSON object: quoted, with a colon.
-    quoted: Vec<u8>,
-    /// The header has no name for this column. Its empty cells are left out: a separator at the end of each line makes such a column.
-    is_unnamed: bool,
 }
 
 impl Header {
@@ -149,22 +144,20 @@ impl Header {
         let mut names: Vec<String> = Vec::new();
         let mut columns = Vec::new();
         for (cell, number) in header.iter().zip(1..) {
-            let name = text(cell)?.trim();
-            let is_unnamed = name.is_empty();
-            let name = if is_unnamed { format!("column {number}") } else { name.to_owned() };
+            let column = Name::new(text(cell)?.trim(), number);
+            let name = column.text().to_owned();
             if names.contains(&name) {
                 return Err(format!("two columns are called {name}"));
             }
-            let mut quoted = serde_json::to_vec(&name).expect("a text is JSON");
-            quoted.push(b':');
-            columns.push(Name { quoted, is_unnamed });
+            columns.push(column);
             names.push(name);
         }
         let found = format.columns.find(|name| columns::position(&names, name))?;
-        Ok(Self { names: columns, columns: found, empty_is_null: format.empty_is_null })
+        Ok(Self { names: columns.into(), columns: found, empty_is_null: format.empty_is_null })
     }
 
-    fn record(&self, row: &ByteRecord) -> Result<Line<'static>, String> {
+    /// If the value is the whole row, it is empty here, and `parsed` gets the cells.
+    fn record(&self, row: &ByteRecord, parsed: &Parsed) -> Result<Line<'static>, String> {
         let is_longer = row.iter().skip(self.names.len()).any(|cell| !cell.is_empty());
         if row.len() < self.names.len() || is_longer {
             let remedy =
@@ -176,23 +169,13 @@ impl Header {
         if self.empty_is_null {
             cells.value = cells.value.map(|value| value.filter(|value| !value.is_empty()));
         }
-        cells.record(|| self.object(row))
-    }
-
-    /// All cells as text: the leading zeros of a number may matter.
-    fn object(&self, row: &ByteRecord) -> Result<Vec<u8>, String> {
-        let mut object = vec![b'{'];
-        for (name, cell) in
-            self.names.iter().zip(row).filter(|(name, cell)| !(name.is_unnamed && cell.is_empty()))
-        {
-            if object.len() > 1 {
-                object.push(b',');
+        cells.record(|| {
+            let mut table = parsed.table(&self.names);
+            for cell in row.iter().take(self.names.len()) {
+                table.push(text(cell)?);
             }
-            object.extend(&name.quoted);
-            serde_json::to_writer(&mut object, text(cell)?).expect("a text is JSON");
-        }
-        object.push(b'}');
-        Ok(object)
+            Ok(Vec::new())
+        })
     }
 }
 

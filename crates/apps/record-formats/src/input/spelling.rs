@@ -29,6 +29,14 @@ pub(super) enum Number {
 impl Number {
     /// `None` if the cell is no number. Leading zeros are those of a code, and would be lost.
     pub(super) fn read(cell: &str) -> Option<Self> {
+        if let Some((whole, fraction)) = cell.split_once('.')
+            && plain_integer(whole).is_some()
+            && !matches!(fraction.len(), 0 | 3)
+            && fraction.bytes().all(|byte| byte.is_ascii_digit())
+        {
+            // The usual case: only three digits could also be thousands.
+            return Some(Self::Certain(cell.to_owned(), Some('.')));
+        }
         let cell = cell.trim().replace('\u{2212}', "-");
         let (mantissa, exponent) = cell.split_at(cell.find(['e', 'E']).unwrap_or(cell.len()));
         let (sign, digits) = mantissa.strip_prefix('-').map_or(("", mantissa), |digits| ("-", digits));
@@ -77,6 +85,22 @@ impl Number {
                 Ok(if *mark.insert(known.unwrap_or(own)) == own { decimal } else { grouped })
             }
         }
+    }
+}
+
+/// The number, if the cell is exactly its usual text.
+#[inline]
+pub(super) fn plain_integer(cell: &str) -> Option<i64> {
+    matches!(cell.as_bytes(), [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..])
+        .then(|| cell.parse().ok())?
+}
+
+/// As spreadsheets and PostgreSQL write them.
+pub(super) fn boolean(text: &str) -> Option<bool> {
+    match text {
+        "true" | "TRUE" | "True" | "t" => Some(true),
+        "false" | "FALSE" | "False" | "f" => Some(false),
+        _ => None,
     }
 }
 
