@@ -1,10 +1,11 @@
 //! Appends records to an exported file. The functions for the three layouts have the same signature.
 
+use std::borrow::Cow;
 use std::io;
 
 use record::RecordView;
 use record_formats::record_json::{self, JsonRecord};
-use record_formats::spreadsheet::inert;
+use record_formats::spreadsheet::{inert, inert_bytes};
 use terminal::output::words;
 use types::base64;
 
@@ -49,26 +50,40 @@ pub fn row_of_fields(
     fields: &ChosenFields,
 ) -> io::Result<()> {
     let [key, key_bytes] = cells(record.key);
-    let mut row = vec![
+    let place = [
         inert(topic),
         partition.to_string(),
         record.offset.0.to_string(),
         words::time_ms(record.timestamp),
         key,
     ];
+    let mut table = table(out);
+    place.iter().try_for_each(|cell| table.write_field(cell))?;
     for json in fields.of(record.value) {
-        let json = json.filter(|json| *json != "null").unwrap_or_default();
-        row.push(inert(serde_json::from_str::<String>(json).as_deref().unwrap_or(json)));
+        table.write_field(inert_bytes(text_of(json.unwrap_or_default()).as_bytes()))?;
     }
-    row.push(key_bytes);
-    write_row(out, &row)
+    table.write_record([key_bytes])?;
+    table.flush()
+}
+
+/// A string without its quotes, nothing for null, and any other JSON as it is.
+fn text_of(json: &str) -> Cow<'_, str> {
+    match json.strip_circumfix('"', '"') {
+        Some(text) if !text.contains('\\') => text.into(),
+        Some(_) => serde_json::from_str(json).map_or(json.into(), Cow::Owned),
+        None => if json == "null" { "" } else { json }.into(),
+    }
 }
 
 /// Appends a row of CSV with these cells.
 pub fn write_row(out: &mut Vec<u8>, cells: &[String]) -> io::Result<()> {
-    let mut table = csv::WriterBuilder::new().buffer_capacity(256).from_writer(out);
+    let mut table = table(out);
     table.write_record(cells)?;
     table.flush()
+}
+
+fn table(out: &mut Vec<u8>) -> csv::Writer<&mut Vec<u8>> {
+    csv::WriterBuilder::new().buffer_capacity(256).from_writer(out)
 }
 
 /// The two CSV cells for a key or value: the text, and the bytes in Base64. The Base64 cell is empty if the text cell

@@ -2,12 +2,12 @@
 //!
 //! A field is a slice of the value. A `serde_json::Value` would round long numbers, and take many times the value's size in memory.
 
-use record_formats::json_path::find;
+use record_formats::json_path::find_all;
 use terminal::failure::Failure;
 
 const FIELDS_MAX: usize = 32;
 
-/// The maximum number of names in a field's path. The JSON value is scanned once for each name.
+/// The maximum number of names in a field's path. A nested value is scanned once more for each name.
 const DEPTH_MAX: usize = 16;
 
 /// Paths such as `id`, `customer.name` and `lines.0.price`.
@@ -35,7 +35,7 @@ impl ChosenFields {
     /// The JSON text of each chosen field; `None` for a field that the value lacks, and if the value is not JSON.
     pub fn of<'a>(&self, value: Option<&'a [u8]>) -> Vec<Option<&'a str>> {
         let json = value.filter(|_| !self.0.is_empty()).and_then(|value| str::from_utf8(value).ok());
-        self.0.iter().map(|path| find(json?, path)).collect()
+        find_all(json.unwrap_or_default(), &Vec::from_iter(self.0.iter().map(String::as_str)))
     }
 }
 
@@ -50,7 +50,12 @@ mod tests {
         let found = fields.of(Some(json.as_bytes()));
         assert_eq!(found[..5], ["12345678901234567890.10", "\"x,}\"", "{}", "true", "null"].map(Some));
         assert_eq!(found[5..], [None, None]);
-        assert_eq!([r#"{"n":12"#, "n", ""].map(|broken| find(broken, "n")), [None; 3]);
+        for broken in [r#"{"n":12"#, r#"{"n":12,"a":[}"#, "n", ""] {
+            assert_eq!(fields.of(Some(broken.as_bytes())), [None; 7], "{broken}");
+        }
+        let twice = r#"[{"a":{"b":1,"c":2},"a":{"c":3},"a.d":4,"a":{"d":5}}] and more"#;
+        let fields = ChosenFields::parse("0.a.b,0.a.c,0.a.d,0.a,0.a.c").unwrap();
+        assert_eq!(fields.of(Some(twice.as_bytes())), ["1", "3", "5", r#"{"d":5}"#, "3"].map(Some));
         assert!(ChosenFields::parse(&"a,".repeat(33)).is_err());
     }
 }
