@@ -30,7 +30,7 @@ impl Part {
 
     /// The default subject, such as `orders-value`.
     pub fn subject(self, topic: &str) -> String {
-        format!("{topic}-{}", self.name())
+        [topic, "-", self.name()].concat()
     }
 }
 

@@ -25,8 +25,7 @@ type Connect = Box<dyn FnOnce() -> Connected + Send>;
 
 /// A pattern, and a condition for the events that match it.
 pub struct Selection {
-    pattern: Pattern,
-    matcher: Matcher,
+    pattern: Option<(Pattern, Matcher)>,
     /// 0 after the first match or warning.
     type_checks_left: Cell<u8>,
     condition: Option<Condition>,
@@ -36,9 +35,10 @@ pub struct Selection {
 impl Selection {
     /// `None` without both.
     pub fn of(pattern: Option<Pattern>, condition: Option<Condition>) -> Option<Self> {
-        let pattern = pattern.or_else(|| condition.is_some().then(Pattern::default))?;
-        let (matcher, type_checks_left) = (Matcher::new([&pattern]), Cell::new(TYPE_CHECKS_MAX));
-        Some(Self { pattern, matcher, type_checks_left, condition, registry: None })
+        let is_any = pattern.is_some() || condition.is_some();
+        let matcher = pattern.as_ref().map(|pattern| Matcher::new([pattern]));
+        let (pattern, type_checks_left) = (pattern.zip(matcher), Cell::new(TYPE_CHECKS_MAX));
+        is_any.then_some(Self { pattern, type_checks_left, condition, registry: None })
     }
 
     /// Judges a value with a schema by its JSON, also if its bytes are printed. `connect` is called at the first schema id.
@@ -69,27 +69,30 @@ impl Selection {
         let value = decoded.map(|it| it.json.as_bytes()).or(value);
         let record = Record { topic, partition, offset, timestamp_ms, key, value, headers: &headers };
         let event = record.event();
-        let quoted_numbers = decoded.map(|it| &it.quoted_numbers[..]).unwrap_or_default();
-        let found = self.matcher.find_decoded(&event, quoted_numbers).map_err(|error| failed(&error))?;
-        if !found.matched.is_empty() {
-            self.type_checks_left.set(0);
-        } else if self.type_checks_left.get() > 0 && quoted_numbers.is_empty() {
-            self.warn_of_types(&event);
+        if let Some((pattern, matcher)) = &self.pattern {
+            let quoted_numbers = decoded.map(|it| &it.quoted_numbers[..]).unwrap_or_default();
+            let found = matcher.find_decoded(&event, quoted_numbers).map_err(|error| failed(&error))?;
+            if !found.matched.is_empty() {
+                self.type_checks_left.set(0);
+            } else if self.type_checks_left.get() > 0 && quoted_numbers.is_empty() {
+                self.warn_of_types(pattern, &event);
+            }
+            if !found.undecided.is_empty() {
+                return Err(failed(&TooCostly));
+            }
+            if found.matched.is_empty() {
+                return Ok(false);
+            }
         }
-        match &self.condition {
-            _ if !found.undecided.is_empty() => Err(failed(&TooCostly)),
-            Some(condition) if !found.matched.is_empty() => condition.holds(&event).map_err(|error| {
-                failed(&format!("the condition: {error}"))
-                    .with("--pattern or has() can leave out such records")
-            }),
-            _ => Ok(!found.matched.is_empty()),
-        }
+        self.condition.as_ref().map_or(Ok(true), |condition| condition.holds(&event)).map_err(|error| {
+            failed(&format!("the condition: {error}")).with("--pattern or has() can leave out such records")
+        })
     }
 
     /// Warns once if the pattern compares a string with a number. Otherwise an empty output would look like a result.
-    fn warn_of_types(&self, event: &str) {
+    fn warn_of_types(&self, pattern: &Pattern, event: &str) {
         self.type_checks_left.update(|left| left - 1);
-        let Ok(Verdict::Differs(mismatches)) = self.pattern.judge(event) else { return };
+        let Ok(Verdict::Differs(mismatches)) = pattern.judge(event) else { return };
         if let Some((mismatch, reason)) = mismatches.iter().find_map(|it| Some((it, other_type(it)?))) {
             self.type_checks_left.set(0);
             log_output::print(format_args!("warning: {mismatch}: {reason}"));
