@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::avro::{AvroCodec, AvroSchema, Cursor, JsonStyle, TimeType};
-use crate::data::{DataError, Fault, InputRules, Note, Notes, Source, json_text};
+use crate::data::{DataError, Fault, InputRules, Members, Note, Notes, Source, json_text};
 use crate::json_schema::JsonCodec;
 use crate::payload::{Payload, SchemaId};
 use crate::protobuf::{self, Message, ProtobufSchema};
@@ -102,12 +102,9 @@ impl Codec {
     /// If the text is not JSON, does not fit the schema, or exceeds a limit. `data` is then unchanged.
     pub fn encode(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
         let start = data.len();
-        let result = match &self.typed {
-            Typed::Avro(codec) => codec.encode(json, style, data),
-            Typed::Json(codec) => codec.encode(json, self.rules, data),
-            Typed::Protobuf(schema, indexes) => schema.encode(indexes, json, data).map_err(invalid),
-        };
-        result.inspect_err(|_| data.truncate(start))
+        let members = if let Typed::Json(_) = self.typed { None } else { Members::parse(json) };
+        let direct = members.and_then(|members| self.encode_directly(&members, style, data));
+        direct.unwrap_or_else(|| self.encode_tree(json, style, data)).inspect_err(|_| data.truncate(start))
     }
 
     /// [`Self::encode`] for a program's own value. Avro and Protobuf write it directly.
@@ -121,18 +118,33 @@ impl Codec {
         data: &mut Vec<u8>,
     ) -> Result<(), DataError> {
         let start = data.len();
-        let direct = match &self.typed {
-            Typed::Avro(codec) => {
-                codec.encode_from(source, style, data).map(|it| it.map_err(DataError::from))
-            }
+        self.encode_directly(source, style, data)
+            .unwrap_or_else(|| self.encode_tree(&json_text(source)?, style, data))
+            .inspect_err(|_| data.truncate(start))
+    }
+
+    /// `None` if the schema needs the value as a tree.
+    fn encode_directly(
+        &self,
+        source: &impl Source,
+        style: JsonStyle,
+        data: &mut Vec<u8>,
+    ) -> Option<Result<(), DataError>> {
+        match &self.typed {
+            Typed::Avro(codec) => Some(codec.encode_from(source, style, data)?.map_err(DataError::from)),
             Typed::Json(_) => None,
             Typed::Protobuf(schema, indexes) => {
-                schema.encode_from(indexes, source, data).map(|it| it.map_err(invalid))
+                Some(schema.encode_from(indexes, source, data)?.map_err(invalid))
             }
-        };
-        direct
-            .unwrap_or_else(|| self.encode(&json_text(source)?, style, data))
-            .inspect_err(|_| data.truncate(start))
+        }
+    }
+
+    fn encode_tree(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
+        match &self.typed {
+            Typed::Avro(codec) => codec.encode(json, style, data),
+            Typed::Json(codec) => codec.encode(json, self.rules, data),
+            Typed::Protobuf(schema, indexes) => schema.encode(indexes, json, data).map_err(invalid),
+        }
     }
 
     /// Whether it depends only on a member of the outermost object, and not on the other members, if the schema accepts it.

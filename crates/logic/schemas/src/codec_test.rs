@@ -58,3 +58,23 @@ fn a_protobuf_payload_names_its_message() {
     assert!(codec.with_message("Missing").is_none());
     check(&codec.with_message("Order").unwrap(), &codec, &[2, 2, 0x0a, 2, 0x08, 7]);
 }
+
+#[test]
+fn a_flat_object_is_encoded_as_its_tree() {
+    let avro = r#"{"type":"record","name":"R","fields":[{"name":"a","type":["null","double"]},{"name":"b","type":"int","default":1}]}"#;
+    let protobuf = r#"syntax = "proto3"; message M { optional double a = 1; int32 b = 2; }"#;
+    let values =
+        ["null", "-0", "7", "4294967296", "9007199254740993", "1.0", r#""7""#, r#""NaN""#, "true", "[]"];
+    for (schema_type, text) in [(SchemaType::Avro, avro), (SchemaType::Protobuf, protobuf)] {
+        let codec = Codec::new(&schema_type, text, &[]).unwrap();
+        let encode = |json: String| {
+            let mut data = Vec::new();
+            codec.encode(&json, Plain, &mut data).map(|()| data)
+        };
+        for (a, b) in values.iter().flat_map(|a| values.iter().map(move |b| (a, b))) {
+            // Only the tree resolves a repeated name.
+            let tree = encode(format!(r#"{{"a":0,"b":{b},"a":{a}}}"#));
+            assert_eq!(encode(format!(r#"{{"a":{a},"b":{b}}}"#)), tree, "{a}, {b}");
+        }
+    }
+}

@@ -3,6 +3,7 @@
 mod datum;
 mod error;
 mod input;
+mod members;
 mod notes;
 pub(crate) mod varint;
 mod writer;
@@ -12,6 +13,7 @@ pub(crate) use error::Checked;
 pub use error::{DataError, Fault};
 pub use input::InputRules;
 pub(crate) use input::{byte_array, instant, rounding, rounds_integer};
+pub(crate) use members::Members;
 pub use notes::Note;
 pub(crate) use notes::Notes;
 pub use writer::{Named, Source, Writer};

@@ -30,7 +30,7 @@ pub trait Named {
     fn is_null(&self) -> bool;
 }
 
-/// The encoder of one format. Each method writes one value, and fails if that value does not fit the schema at `place`.
+/// The encoder of one format. A method that writes a value fails if it does not fit the schema at `place`.
 pub trait Writer: Sized {
     /// A position in the schema.
     type Place: Copy;
@@ -40,6 +40,12 @@ pub trait Writer: Sized {
 
     /// Writes any value that is given as JSON.
     fn json(&mut self, place: Self::Place, json: &Json) -> Result<(), Fault>;
+
+    /// Selects the branch besides null, if the type is an Avro union of null and one other type, and returns the place for its
+    /// value. Any other type needs no selection.
+    fn present(&mut self, place: Self::Place) -> Self::Place {
+        place
+    }
 
     /// Writes an array, and calls `write` for each item.
     fn array<T>(

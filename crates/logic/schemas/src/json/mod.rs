@@ -16,8 +16,8 @@ use json_reader::{HexCase, push_quoted};
 pub(crate) use decimal::Decimal;
 pub(crate) use excerpts::{excerpt, listed, quoted};
 pub use indented::Indented;
-pub(crate) use parser::NUMBER_LENGTH_MAX;
 pub use parser::{Comments, DEPTH_MAX, JsonError};
+pub(crate) use parser::{NUMBER_LENGTH_MAX, Schemas, UNINDEXED_MEMBERS, of_scalar, value};
 pub use respelling::respelled;
 
 /// A JSON value. `Display` prints it without spaces, and with the escapes of Java's library Jackson.

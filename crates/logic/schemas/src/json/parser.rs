@@ -13,7 +13,7 @@ pub const DEPTH_MAX: usize = 256;
 pub(crate) const NUMBER_LENGTH_MAX: usize = 1000;
 
 /// Among the first members of an object, a search finds a repeated name faster than an index does.
-const UNINDEXED_MEMBERS: usize = 32;
+pub(crate) const UNINDEXED_MEMBERS: usize = 32;
 
 /// Whether `// …` and `/* … */` count as white space, as they do for Avro's Java library.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ impl Json {
 }
 
 /// With U+FFFD for half a surrogate pair, different schemas would have one canonical text, and data would change unnoticed.
-pub(super) struct Schemas<const COMMENTS: bool>;
+pub(crate) struct Schemas<const COMMENTS: bool>;
 
 impl<const COMMENTS: bool> Dialect for Schemas<COMMENTS> {
     const DEPTH_MAX: usize = DEPTH_MAX;
@@ -58,21 +58,27 @@ impl<const COMMENTS: bool> Dialect for Schemas<COMMENTS> {
     }
 }
 
-fn value<const COMMENTS: bool>(reader: &mut Reader<'_, Schemas<COMMENTS>>) -> Result<Json, JsonError> {
+pub(crate) fn value<const COMMENTS: bool>(
+    reader: &mut Reader<'_, Schemas<COMMENTS>>,
+) -> Result<Json, JsonError> {
     match reader.peek() {
         b'{' => object(reader),
         b'[' => reader.items(value).map(Json::Array),
-        _ => match reader.scalar()? {
-            Scalar::Text(text) => Ok(Json::String(text.into_owned())),
-            Scalar::Number(digits) if digits.len() <= NUMBER_LENGTH_MAX => {
-                Ok(Json::Number(digits.to_owned()))
-            }
-            Scalar::Number(_) => {
-                Err(JsonError(reader.error("expected a number of at most 1,000 characters")))
-            }
-            Scalar::Word("null") => Ok(Json::Null),
-            Scalar::Word(word) => Ok(Json::Bool(word == "true")),
-        },
+        _ => reader.scalar().and_then(|scalar| of_scalar(reader, scalar)),
+    }
+}
+
+/// The tree for the scalar that `reader` has just read.
+pub(crate) fn of_scalar<const COMMENTS: bool>(
+    reader: &Reader<'_, Schemas<COMMENTS>>,
+    scalar: Scalar<'_>,
+) -> Result<Json, JsonError> {
+    match scalar {
+        Scalar::Text(text) => Ok(Json::String(text.into_owned())),
+        Scalar::Number(digits) if digits.len() <= NUMBER_LENGTH_MAX => Ok(Json::Number(digits.to_owned())),
+        Scalar::Number(_) => Err(JsonError(reader.error("expected a number of at most 1,000 characters"))),
+        Scalar::Word("null") => Ok(Json::Null),
+        Scalar::Word(word) => Ok(Json::Bool(word == "true")),
     }
 }
 

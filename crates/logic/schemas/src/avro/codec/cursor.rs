@@ -64,7 +64,7 @@ impl<'a> Cursor<'a> {
     ///
     /// # Errors
     /// If the data is corrupt. The same applies to the other methods.
-    #[inline]
+    #[inline(always)]
     pub fn piece(&mut self, place: Place) -> Result<Piece<'a>, Fault> {
         let (types, reader) = (&self.codec.types, &mut self.reader);
         Ok(Piece::Scalar(match &types[place.0].kind {

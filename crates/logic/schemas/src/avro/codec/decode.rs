@@ -137,8 +137,8 @@ impl Decoder<'_, '_> {
                 self.notes.add(self.json, || Note::Branch(plan.label.clone()));
             }
             self.value(id, depth)?;
-            let has_usual_form = self.json[start..].starts_with('"') == (plan.form == Form::Text);
-            if has_usual_form || !union.has_several_numbers_or_texts() {
+            let has_usual_form = || self.json[start..].starts_with('"') == (plan.form == Form::Text);
+            if !union.has_several_numbers_or_texts() || has_usual_form() {
                 return Ok(());
             }
             // A scalar such as "NaN" could be taken for another branch, so it is printed again in a wrapper.

@@ -58,7 +58,7 @@ pub fn encode(value: &Json, kind: &Kind, logical: Option<Logical>, data: &mut Ve
 }
 
 /// Appends the bytes of `datum`. `None` if this type does not take it as it is.
-#[inline]
+#[inline(always)]
 pub fn put(datum: Datum<'_>, kind: &Kind, data: &mut Vec<u8>) -> Option<()> {
     match (kind, datum.canonical()) {
         (Kind::Null, Datum::Null) => {}

@@ -75,18 +75,20 @@ struct Place {
 impl Writer for Encoder<'_> {
     type Place = Place;
 
-    #[inline]
+    #[inline(always)]
     fn scalar(&mut self, place: Place, datum: Datum<'_>) -> Checked {
         let start = self.data.len();
         let kind = match &self.codec.types[place.id].kind {
             Kind::Union(branches) => self.evident_branch(place.id, branches, datum),
             kind => Some(kind),
         };
-        if kind.and_then(|kind| scalars::put(datum, kind, self.data)).is_some() {
+        if let Some(kind) = kind
+            && scalars::put(datum, kind, self.data).is_some()
+        {
             return Ok(());
         }
         self.data.truncate(start);
-        self.json(place, &datum.to_json(|bytes| Json::String(scalars::latin1(bytes))))
+        self.converted(place, datum)
     }
 
     fn json(&mut self, place: Place, value: &Json) -> Checked {
@@ -99,6 +101,17 @@ impl Writer for Encoder<'_> {
             }
             _ => self.json_scalar(value, place.id),
         }
+    }
+
+    #[inline(always)]
+    fn present(&mut self, place: Place) -> Place {
+        let (Kind::Union(branches), Some(index)) =
+            (&self.codec.types[place.id].kind, self.codec.plans[place.id].union.only)
+        else {
+            return place;
+        };
+        varint::put(index as i64, self.data);
+        Place { id: branches[index], ..place }
     }
 
     fn array<T>(
@@ -119,7 +132,6 @@ impl Writer for Encoder<'_> {
         Ok(())
     }
 
-    #[inline]
     fn object<T: Named>(
         &mut self,
         place: Place,
@@ -140,6 +152,12 @@ impl Writer for Encoder<'_> {
 }
 
 impl Encoder<'_> {
+    /// Converts or rejects a scalar that the type does not take as it is.
+    #[inline(never)]
+    fn converted(&mut self, place: Place, datum: Datum<'_>) -> Checked {
+        self.json(place, &datum.to_json(|bytes| Json::String(scalars::latin1(bytes))))
+    }
+
     fn json_scalar(&mut self, value: &Json, id: TypeId) -> Checked {
         let (kind, plan) = (&self.codec.types[id].kind, &self.codec.plans[id]);
         let logical = plan.logical.filter(|_| self.spelling == Spelling::Plain);

@@ -33,11 +33,8 @@ impl<'a> Encoder<'a> {
     }
 
     /// Writes the index of the branch that a wrapper names.
-    #[inline]
     pub(super) fn labelled_branch(&mut self, id: TypeId, branches: &[TypeId], label: &str) -> Option<TypeId> {
-        let (plans, union) = (&self.codec.plans, &self.codec.plans[id].union);
-        let usual = union.only.filter(|only| *plans[branches[*only]].label == *label);
-        let index = usual.or_else(|| union.labelled(label))?;
+        let index = self.codec.plans[id].union.labelled(label)?;
         varint::put(index as i64, self.data);
         Some(branches[index])
     }
