@@ -21,7 +21,7 @@ pub(crate) fn fine_time(kind: Type, name: &str, time_type: &str) -> Schema {
 }
 
 /// `None` if the value has to be converted for `schema`, which [`to_json`] does.
-#[inline]
+#[inline(always)]
 pub(crate) fn to_datum<'a>(language: Language, schema: &Schema, value: &'a Value) -> Option<Datum<'a>> {
     let is_time = |logical| schema.logical() == Some(logical) && language != Language::Protobuf;
     Some(match (value, schema.kind()) {
@@ -40,7 +40,7 @@ pub(crate) fn to_datum<'a>(language: Language, schema: &Schema, value: &'a Value
 }
 
 /// `None` if `schema` does not take the value as it is. [`to_value`] then converts or rejects its JSON.
-#[inline]
+#[inline(always)]
 pub(crate) fn of_datum(schema: &Schema, datum: Datum<'_>) -> Option<Value> {
     Some(match (datum.canonical(), schema.logical(), schema.kind()) {
         (Datum::Null, ..) if schema.is_optional() => Value::Null,

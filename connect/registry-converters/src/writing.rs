@@ -42,15 +42,53 @@ enum Fields<'a> {
 
 impl Source for Shaped<'_> {
     fn write<W: Writer>(&self, writer: &mut W, place: W::Place) -> Written {
+        self.write_inline(writer, place)
+    }
+
+    /// Each branch of a union is named, so no choice needs a budget.
+    fn json_bytes(&self) -> usize {
+        usize::MAX
+    }
+}
+
+impl<'a> Shaped<'a> {
+    /// `schema` is that of the value.
+    #[inline(always)]
+    pub(crate) fn new(
+        rules: &'a Rules,
+        shape: &'a Shape,
+        schema: Option<&'a Schema>,
+        value: &'a Value,
+    ) -> Outcome<Self> {
+        let Some(own) = schema else { return Ok(Self { rules, shape, schema, value }) };
+        let value = rules.nulls.resolve(own, value);
+        own.check(value)?;
+        Ok(Self { rules, shape, schema, value })
+    }
+
+    /// Part of the loop over the fields of a struct, most of which are scalars that need no conversion.
+    #[inline(always)]
+    fn write_inline<W: Writer>(&self, writer: &mut W, place: W::Place) -> Written {
+        let Self { rules, schema, value, .. } = *self;
+        let (shape, place) = match &self.shape.form {
+            _ if value.is_null() => return writer.scalar(place, Datum::Null),
+            Form::Labelled(_, inner) => (&**inner, writer.present(place)),
+            _ => (self.shape, place),
+        };
+        if let Form::Scalar = shape.form
+            && let Some(datum) = to_datum(rules.language, &shape.schema, value)
+            && !is_changed(value, schema, &shape.schema, rules.rounding)
+        {
+            return writer.scalar(place, datum);
+        }
+        Self { shape, ..*self }.other(writer, place)
+    }
+
+    fn other<W: Writer>(&self, writer: &mut W, place: W::Place) -> Written {
         let Self { rules, shape, schema, value } = *self;
         let items = || schema.and_then(Schema::items);
         match (&shape.form, value) {
-            (_, Value::Null) => writer.scalar(place, Datum::Null),
-            (Form::Scalar | Form::Fixed(_), _) => self.scalar(writer, place),
-            (Form::Labelled(label, inner), _) => {
-                let branch = [Part::new(label, Self { shape: inner, ..*self })];
-                writer.object(place, &branch, |writer, place, part| part.write(writer, place))
-            }
+            (Form::Scalar | Form::Fixed(_), _) => self.converted(writer, place),
             (Form::Untyped, _) => writer.json(place, &own(plain(schema, value))?),
             (Form::Union(_), _) if rules.language == Language::Json => {
                 writer.json(place, &own(plain(schema, value))?)
@@ -82,28 +120,7 @@ impl Source for Shaped<'_> {
         }
     }
 
-    /// Each branch of a union is named, so no choice needs a budget.
-    fn json_bytes(&self) -> usize {
-        usize::MAX
-    }
-}
-
-impl<'a> Shaped<'a> {
-    /// `schema` is that of the value.
-    #[inline]
-    pub(crate) fn new(
-        rules: &'a Rules,
-        shape: &'a Shape,
-        schema: Option<&'a Schema>,
-        value: &'a Value,
-    ) -> Outcome<Self> {
-        let value = schema.map_or(value, |schema| rules.nulls.resolve(schema, value));
-        schema.map_or(Ok(()), |schema| schema.check(value))?;
-        Ok(Self { rules, shape, schema, value })
-    }
-
-    #[inline]
-    fn scalar<W: Writer>(&self, writer: &mut W, place: W::Place) -> Written {
+    fn converted<W: Writer>(&self, writer: &mut W, place: W::Place) -> Written {
         let Self { rules, shape: Shape { schema: registered, form }, schema, value } = *self;
         let json = || own(to_json(rules.language, registered, value).ok_or_else(|| self.misfit()));
         match (form, value) {
@@ -125,10 +142,7 @@ impl<'a> Shaped<'a> {
             {
                 writer.scalar(place, Datum::Bytes(&number.to_bytes()))
             }
-            _ => match to_datum(rules.language, registered, value) {
-                Some(datum) => writer.scalar(place, datum),
-                None => writer.json(place, &json()?),
-            },
+            _ => writer.json(place, &json()?),
         }
     }
 
@@ -192,7 +206,7 @@ impl<'a> Part<'a> {
     #[inline]
     fn write<W: Writer>(&self, writer: &mut W, place: W::Place) -> Written {
         let written = match &self.content {
-            Content::Given(value) => value.write(writer, place),
+            Content::Given(value) => value.write_inline(writer, place),
             Content::Default(json) => writer.json(place, json),
         };
         let in_field = |error: DataError, name| error.in_field(name);

@@ -1,7 +1,6 @@
 //! Avro's binary data. A shape has the parts of its schema in their order, so no field is looked up.
 
 use connect_model::{Map, Value};
-use schemas::Datum;
 use schemas::avro::{Cursor, Piece, Place};
 
 use super::{Reader, corrupt, misfit};
@@ -9,23 +8,36 @@ use crate::scalars::{of_bytes, of_datum};
 use crate::shape::{Form, Language, Member, Outcome, Shape};
 
 impl Reader<'_> {
-    pub(super) fn avro(
-        &mut self,
-        mut shape: &Shape,
-        cursor: &mut Cursor<'_>,
-        place: Place,
-    ) -> Outcome<Value> {
+    pub(super) fn avro(&mut self, shape: &Shape, cursor: &mut Cursor<'_>, place: Place) -> Outcome<Value> {
+        self.avro_inline(shape, cursor, place)
+    }
+
+    /// Part of the loop over the fields of a record, most of which are scalars that need no conversion.
+    #[inline(always)]
+    fn avro_inline(&mut self, mut shape: &Shape, cursor: &mut Cursor<'_>, place: Place) -> Outcome<Value> {
         let mut piece = cursor.piece(place).map_err(corrupt)?;
         if let (Form::Labelled(_, inner), Piece::Branch(branch)) = (&shape.form, &piece) {
             (shape, piece) = (inner, cursor.piece(*branch).map_err(corrupt)?);
         }
+        match piece {
+            Piece::Scalar(datum) if let Some(value) = of_datum(&shape.schema, datum) => {
+                self.spend_on(datum).map(|()| value)
+            }
+            _ => self.avro_other(shape, cursor, piece),
+        }
+    }
+
+    fn avro_other(&mut self, shape: &Shape, cursor: &mut Cursor<'_>, piece: Piece<'_>) -> Outcome<Value> {
         match (&shape.form, piece) {
-            (_, Piece::Scalar(datum)) => self.avro_scalar(shape, datum),
+            (_, Piece::Scalar(datum)) => {
+                self.value(shape, &datum.to_json(|bytes| of_bytes(Language::Avro, bytes)))
+            }
             (Form::Struct(members), Piece::Record(fields)) => {
                 self.spend(1 + members.len())?;
                 let mut values = Vec::with_capacity(members.len());
                 for (member, field) in members.iter().zip(fields) {
-                    values.push(self.avro_field(member, cursor, field)?);
+                    let value = self.avro_inline(&member.shape, cursor, field);
+                    values.push(value.map_err(|error| error.in_field(&member.name))?);
                 }
                 Ok(Value::Struct(values))
             }
@@ -34,7 +46,8 @@ impl Reader<'_> {
                 let label = cursor.label(branch);
                 let at = branches.iter().position(|it| it.json_name == label).ok_or_else(|| misfit(shape))?;
                 let mut values = vec![Value::Null; branches.len()];
-                values[at] = self.avro_field(&branches[at], cursor, branch)?;
+                let Member { name, shape, .. } = &branches[at];
+                values[at] = self.avro(shape, cursor, branch).map_err(|error| error.in_field(name))?;
                 Ok(Value::Struct(values))
             }
             (Form::Array(items), Piece::Array(item)) => {
@@ -42,9 +55,9 @@ impl Reader<'_> {
             }
             (Form::Object(parts), Piece::Map(value)) => {
                 let entries = self.items(cursor, |this, cursor| {
-                    let key =
-                        this.avro_scalar(&parts[0].shape, Datum::Text(cursor.key().map_err(corrupt)?))?;
-                    Ok((key, this.avro(&parts[1].shape, cursor, value)?))
+                    let key = cursor.key().map_err(corrupt)?;
+                    this.spend(1 + key.len() / 32)?;
+                    Ok((Value::from(key), this.avro(&parts[1].shape, cursor, value)?))
                 });
                 Ok(Map::from_iter(entries?).into())
             }
@@ -60,19 +73,6 @@ impl Reader<'_> {
             }
             _ => Err(misfit(shape)),
         }
-    }
-
-    #[inline]
-    fn avro_scalar(&mut self, shape: &Shape, datum: Datum<'_>) -> Outcome<Value> {
-        match of_datum(&shape.schema, datum) {
-            Some(value) => self.spend_on(datum).map(|()| value),
-            None => self.value(shape, &datum.to_json(|bytes| of_bytes(Language::Avro, bytes))),
-        }
-    }
-
-    #[inline]
-    fn avro_field(&mut self, member: &Member, cursor: &mut Cursor<'_>, place: Place) -> Outcome<Value> {
-        self.avro(&member.shape, cursor, place).map_err(|error| error.in_field(&member.name))
     }
 
     fn items<T>(

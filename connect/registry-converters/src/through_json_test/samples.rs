@@ -10,11 +10,7 @@ pub(super) struct Samples {
 
 impl Samples {
     pub(super) fn new() -> Self {
-        let texts = hard_values::texts()
-            .into_iter()
-            .map(Into::<String>::into)
-            .filter(|text| text.len() < 300)
-            .collect();
+        let texts = hard_values::texts().into_iter().filter(|text| text.len() < 300).collect();
         Self { bits: Box::new(hard_values::seeded(7)), texts, doubles: hard_values::doubles() }
     }
 
