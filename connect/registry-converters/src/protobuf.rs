@@ -146,6 +146,13 @@ impl Parser {
             }
             _ => {}
         }
+        let mut json_names = BTreeSet::new();
+        if let Some(twin) = fields.iter().find(|field| !json_names.insert(&field.json_name)) {
+            return Err(failed(format!(
+                "two fields of {name} have the JSON name {}: set json_name on one",
+                twin.json_name
+            )));
+        }
         let mut members = Vec::new();
         for group in fields.chunk_by(|first, second| first.oneof == second.oneof) {
             let own = group.iter().map(|field| self.field(field, depth + 1)).collect::<Outcome<Vec<_>>>()?;

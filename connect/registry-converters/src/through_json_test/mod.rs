@@ -150,3 +150,17 @@ fn a_record_is_too_large_only_if_its_json_is() {
         assert_eq!(check_reading(&registered, &[&registered.id(), count, b"\0"].concat()), is_read);
     }
 }
+
+#[test]
+fn an_absent_null_value_is_null() {
+    let text = r#"syntax = "proto3"; import "google/protobuf/struct.proto"; message M { google.protobuf.NullValue n = 1; }"#;
+    let registered = Registered::new(rules(Language::Protobuf), text).unwrap();
+    assert!(check_reading(&registered, &registered.id()));
+}
+
+#[test]
+fn fields_with_one_json_name_are_rejected() {
+    let text = "message M { optional int32 foo_bar = 1; optional int32 fooBar = 2; }";
+    let error = Registered::new(rules(Language::Protobuf), text).map(drop).unwrap_err();
+    assert!(error.to_string().contains("have the JSON name fooBar"), "{error}");
+}

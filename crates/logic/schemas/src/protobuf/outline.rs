@@ -33,7 +33,7 @@ pub struct FieldOutline {
 pub enum FieldType {
     /// A type of the language, such as `sint32`.
     Scalar(&'static str),
-    /// An enum, with the name of its number 0.
+    /// An enum, with the name of its number 0. `NullValue` has none, because it stands for null.
     Enum(Option<String>),
     /// A message or a group, by its full name.
     Message(String),
@@ -62,6 +62,7 @@ impl ProtobufSchema {
             number: slot.number,
             holds: match slot.holds {
                 Type::Scalar(scalar) => FieldType::Scalar(scalar.name()),
+                Type::Enum(id) if pool.full_name(id) == "google.protobuf.NullValue" => FieldType::Enum(None),
                 Type::Enum(id) => FieldType::Enum(pool.constants.get(&(id, 0)).cloned()),
                 Type::Message(id) if pool.map(slot).is_some() => FieldType::Map(pool.full_name(id)),
                 Type::Message(id) | Type::Group(id) => FieldType::Message(pool.full_name(id)),
