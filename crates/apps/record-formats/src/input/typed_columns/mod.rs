@@ -132,7 +132,9 @@ impl Attempts<'_> {
             };
             // An error names one cell. Finding the others in the same way would take quadratic time.
             let probe = Probe::new(&row);
-            let _ = self.encoder.codec().encode_from(&probe, self.style, &mut Vec::new());
+            if self.encoder.codec().schema_type() != SchemaType::Json {
+                let _ = self.encoder.codec().encode_from(&probe, self.style, &mut Vec::new());
+            }
             let others = probe.rejected();
             if !self.reread(&mut row.cells[first])? {
                 return encoded.map_err(Misfit::Schema);
