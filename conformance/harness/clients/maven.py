@@ -26,7 +26,7 @@ class Project:
         shutil.rmtree(self.built, ignore_errors=True)
         self.built.mkdir(parents=True)
         where = ["--file", str(self.sources / "pom.xml"), f"-Dbuilt={self.built}", f"-Doracle.version={kafka.VERSION}"]
-        goals = ["compile", "dependency:copy-dependencies", f"-DoutputDirectory={self.built / 'libraries'}"]
+        goals = ["compile", f"{kafka.DEPENDENCY_PLUGIN}:copy-dependencies", f"-DoutputDirectory={self.built / 'libraries'}"]
         done = processes.finish(["mvn", "--quiet", "--batch-mode", *where, *goals], seconds=900)
         # Maven complains on standard output.
         equal(done.returncode, 0, f"how Maven ended: {done.stdout.decode(errors='replace')[:1500]}")

@@ -25,6 +25,8 @@ if VERSION not in VERSIONS:
 # Its release, such as 4.4: a cluster with nodes of this version has at most the feature levels of this release.
 RELEASE = VERSION.rpartition(".")[0]
 CACHES = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+# With its version, Maven reads no metadata, which another Maven may be writing.
+DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0"
 CACHE = CACHES / f"milena-kafka-{VERSION}"
 # Programs in conformance/java that use Kafka's inner classes, which differ between versions: they get those of the newest.
 OF_NEWEST = ["wire", "ControllerScenarios"]
@@ -102,7 +104,7 @@ def jars(version: str = VERSION) -> pathlib.Path:
     if not complete.exists():
         cache.mkdir(parents=True, exist_ok=True)
         before = set(directory.glob("*.jar"))
-        goal = ["dependency:copy-dependencies", f"-Dkafka.version={version}", f"-DoutputDirectory={directory}"]
+        goal = [f"{DEPENDENCY_PLUGIN}:copy-dependencies", f"-Dkafka.version={version}", f"-DoutputDirectory={directory}"]
         processes.run(["mvn", "--quiet", "--batch-mode", "--file", str(HERE / "kafka/pom.xml"), *goal], seconds=900)
         if set(directory.glob("*.jar")) != before:
             # Java refuses an archive of classes (brokers.py) that was written with another class path.

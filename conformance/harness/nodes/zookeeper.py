@@ -20,7 +20,7 @@ def jars(version: str) -> pathlib.Path:
     directory = kafka.CACHES / f"milena-kafka-{version}" / "jars"
     if not (directory / "log4j.properties").exists():
         versions = [f"-Dkafka.version={version}", f"-Dscala.version={RELEASES[version]}"]
-        goal = ["dependency:copy-dependencies", f"-DoutputDirectory={directory}", *versions]
+        goal = [f"{kafka.DEPENDENCY_PLUGIN}:copy-dependencies", f"-DoutputDirectory={directory}", *versions]
         processes.run(["mvn", "--quiet", "--batch-mode", "--file", str(kafka.HERE / "kafka/zookeeper.xml"), *goal], seconds=900)
         (directory / "log4j.properties").write_text(LOGGING)
     return directory

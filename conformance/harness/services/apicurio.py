@@ -67,7 +67,7 @@ def jar() -> pathlib.Path:
     """The program, which Maven fetches the first time."""
     directory = kafka.CACHES / f"milena-apicurio-{VERSION}"
     if not (directory / "complete").exists():
-        goal = ["dependency:copy", f"-Dartifact=io.apicurio:apicurio-registry-app:{VERSION}:tar.gz:all"]
+        goal = [f"{kafka.DEPENDENCY_PLUGIN}:copy", f"-Dartifact=io.apicurio:apicurio-registry-app:{VERSION}:tar.gz:all"]
         processes.run(["mvn", "--quiet", "--batch-mode", *goal, f"-DoutputDirectory={directory}"], seconds=900)
         processes.run(["tar", "-xf", directory / f"apicurio-registry-app-{VERSION}-all.tar.gz", "-C", directory], seconds=300)
         (directory / "complete").touch()
