@@ -7,9 +7,19 @@ use milena_embedded::Milena;
 
 /// Threads and open descriptors of this process.
 fn counted() -> (usize, usize) {
-    let entries = |path| fs::read_dir(path).expect("Linux has it").count();
+    let entries = |path| fs::read_dir(path).expect("Linux has it").flatten();
+    let threads = entries("/proc/self/task").filter(|task| is_running(&task.path())).count();
     // Reading the second directory takes a descriptor in both counts.
-    (entries("/proc/self/task"), entries("/proc/self/fd"))
+    (threads, entries("/proc/self/fd").count())
+}
+
+/// Linux still lists a joined thread for a moment, but has marked it as exiting.
+fn is_running(task: &std::path::Path) -> bool {
+    const PF_EXITING: u32 = 4;
+    let Ok(stat) = fs::read_to_string(task.join("stat")) else { return false };
+    let (_, after_name) = stat.rsplit_once(") ").expect("the name is in parentheses");
+    let flags: u32 = after_name.split(' ').nth(6).and_then(|it| it.parse().ok()).expect("the ninth field");
+    flags & PF_EXITING == 0
 }
 
 #[test]
