@@ -133,19 +133,25 @@ fn messages() -> anyhow::Result<()> {
     run_command("sh", ["-c", script])
 }
 
+const DEPENDENCY_PLUGIN: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0";
+
 fn avro() -> anyhow::Result<()> {
-    let script = "cd conformance/golden/schemas \
-        && mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=target/libs \
+    let script = format!(
+        "cd conformance/golden/schemas \
+        && mvn --quiet --batch-mode {DEPENDENCY_PLUGIN}:copy-dependencies -DoutputDirectory=target/libs \
         && java -cp 'target/libs/*' AvroSchemas.java ../../../crates/logic/schemas/testdata \
-        && java -cp 'target/libs/*' AvroData.java ../../../crates/logic/schemas/testdata";
-    run_command("sh", ["-c", script])
+        && java -cp 'target/libs/*' AvroData.java ../../../crates/logic/schemas/testdata"
+    );
+    run_command("sh", ["-c", &script])
 }
 
 fn connect() -> anyhow::Result<()> {
-    let script = "cd conformance/golden/connect \
-        && mvn --quiet --batch-mode dependency:copy dependency:copy-dependencies -DoutputDirectory=target/libs \
-        && java -cp 'target/libs/*' GoldenConnect.java ../../../connect/connect-model/testdata";
-    run_command("sh", ["-c", script])
+    let script = format!(
+        "cd conformance/golden/connect \
+        && mvn --quiet --batch-mode {DEPENDENCY_PLUGIN}:copy {DEPENDENCY_PLUGIN}:copy-dependencies -DoutputDirectory=target/libs \
+        && java -cp 'target/libs/*' GoldenConnect.java ../../../connect/connect-model/testdata"
+    );
+    run_command("sh", ["-c", &script])
 }
 
 fn records() -> anyhow::Result<()> {

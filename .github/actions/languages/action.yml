@@ -23,6 +23,6 @@ runs:
         VERSION: 3.10.3
       run: |
         cd "$RUNNER_TEMP"
-        mvn --quiet --batch-mode dependency:copy "-Dartifact=org.apache.maven:apache-maven:$VERSION:tar.gz:bin" -DoutputDirectory=.
+        mvn --quiet --batch-mode org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy "-Dartifact=org.apache.maven:apache-maven:$VERSION:tar.gz:bin" -DoutputDirectory=.
         tar --extract --file "apache-maven-$VERSION-bin.tar.gz"
         echo "$PWD/apache-maven-$VERSION/bin" >>"$GITHUB_PATH"

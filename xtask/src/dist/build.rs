@@ -12,6 +12,11 @@ use super::architecture::Architecture;
 use crate::command::{cargo_program, root, run, target_directory};
 use crate::program::Program;
 
+/// Packs relocations, and keeps one of several identical functions or constants. Unlike lld, mold also merges functions that have landing
+/// pads, if it may merge their exception tables.
+const SMALL_LINKING: [&str; 2] =
+    ["-fuse-ld=mold", "-Wl,--icf=all,--ignore-data-address-equality,-z,pack-relative-relocs"];
+
 /// Builds a program and says where it is.
 ///
 /// # Errors
@@ -40,11 +45,16 @@ pub fn binary(program: Program, architecture: Architecture, profile: &str) -> an
         |option: &str| prefixes.each_ref().map(|(from, to)| format!("{option}={}={to}", from.display()));
     let mut flags = remapped("--remap-path-prefix").to_vec();
     flags.push("-Ctarget-feature=+crt-static".to_owned());
-    // The compiler's own threshold, 225, makes hot crates larger. `-inline-threshold` would also raise that of crates built for size.
-    flags.push("-Cllvm-args=-inlinedefault-threshold=125".to_owned());
+    // The compiler's own thresholds, 225 and 325, make hot crates larger. `-inline-threshold` would also raise those of crates built for size.
+    flags.push("-Cllvm-args=-inlinedefault-threshold=125 -inlinehint-threshold=125".to_owned());
+    // Copies of a generic function often differ only in the functions that they call.
+    flags.push("-Cllvm-args=-enable-global-merge-func".to_owned());
+    // The unwind tables become smaller, and profilers get call stacks.
+    flags.push("-Cforce-frame-pointers=yes".to_owned());
     // The linker of cargo-zigbuild has other options.
     if is_native {
-        flags.extend(small_linking()?);
+        ensure!(has("mold"), "mold is not installed: apt install mold");
+        flags.extend(SMALL_LINKING.map(|argument| format!("-Clink-arg={argument}")));
     }
     let own_c_flags = std::env::var("TARGET_CFLAGS").unwrap_or_default();
     let c_flags = remapped("-ffile-prefix-map").map(|flag| format!("'{}'", flag.replace('\'', r"'\''")));
@@ -70,17 +80,6 @@ pub fn binary(program: Program, architecture: Architecture, profile: &str) -> an
     run("env", variables.iter().map(String::as_str).chain([&cargo, build, &flags]).chain(arguments))?;
     let directory = if profile == "dev" { "debug" } else { profile };
     Ok(built.join(target).join(directory).join(program.name()))
-}
-
-/// Flags for the linker that comes with Rust: it packs relocations, and keeps one of several functions with identical code.
-fn small_linking() -> anyhow::Result<[String; 3]> {
-    let asked = Command::new("rustc").args(["--print", "target-libdir"]).current_dir(root()).output()?;
-    let libraries = PathBuf::from(String::from_utf8(asked.stdout)?.trim());
-    let linkers = libraries.with_file_name("bin").join("gcc-ld");
-    ensure!(linkers.is_dir(), "this Rust has no linker in {}: install Rust with rustup", linkers.display());
-    let arguments =
-        [&format!("-B{}", linkers.display()), "-fuse-ld=lld", "-Wl,--icf=all,-z,pack-relative-relocs"];
-    Ok(arguments.map(|argument| format!("-Clink-arg={argument}")))
 }
 
 /// The modification time of every file.
