@@ -1,12 +1,9 @@
 //! The program `milena-connect`.
 
-#[cfg(any(wraps_copies, test))]
+#[cfg(any(wraps_musl, test))]
 #[allow(unsafe_code, reason = "functions of the C library")]
-mod copies;
-#[cfg(wraps_copies)]
-#[allow(unsafe_code, reason = "a function of the C library")]
-#[path = "../../../crates/apps/milena/src/memmove.rs"]
-mod memmove;
+#[path = "../../../crates/apps/milena/src/musl.rs"]
+mod musl;
 
 /// musl's own allocator is slow with several threads.
 #[global_allocator]

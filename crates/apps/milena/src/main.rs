@@ -1,8 +1,8 @@
 //! The `milena` binary.
 
-#[cfg(all(target_env = "musl", target_arch = "x86_64"))]
-#[allow(unsafe_code, reason = "a function of the C library")]
-mod memmove;
+#[cfg(wraps_musl)]
+#[allow(unsafe_code, reason = "functions of the C library")]
+mod musl;
 
 use std::process::ExitCode;
 
