@@ -184,6 +184,13 @@ impl Codec {
         self.print(payload, style, json, &Notes::default())
     }
 
+    /// What [`Self::decode`] prints in the plain style, but only with these fields of the outermost record. That is much cheaper.
+    /// `None` unless the schema is an Avro record, and the data fits it and has at most 100 levels.
+    pub fn decode_fields(&self, payload: &Payload<'_>, names: &[String]) -> Option<String> {
+        let Typed::Avro(codec) = &self.typed else { return None };
+        codec.decode_fields(payload.data(), names)
+    }
+
     /// [`Self::decode`], which also appends notes, each with the position in `json` at which its value begins. The positions never
     /// fall, and [`Note::Branch`] and [`Note::Unset`] come before another note on the same value.
     ///

@@ -78,3 +78,39 @@ fn a_flat_object_is_encoded_as_its_tree() {
         }
     }
 }
+
+#[test]
+fn a_flat_object_is_validated_as_its_tree() {
+    let schema = r#"{"type":"object","required":["b","a"],"additionalProperties":false,"properties":{
+        "a":{"type":["integer","null","string"],"minimum":0,"maxLength":1},"b":{"enum":[7,{"x":1,"y":2},1.0]}}}"#;
+    let codec = Codec::new(&SchemaType::Json, schema, &[]).unwrap();
+    let encode = |json: String| {
+        let mut data = Vec::new();
+        codec.encode(&json, Plain, &mut data).map(|()| data)
+    };
+    let values = ["null", "-0", "-1", "7", "1", "1.0", r#""\u0037""#, r#""77""#, "true", r#"{"y":2,"x":1}"#];
+    for (a, b) in values.iter().flat_map(|a| values.iter().map(move |b| (a, b))) {
+        for other in ["b", "c"] {
+            // Only the tree resolves a repeated name.
+            let tree = encode(format!(r#"{{"a":0,"{other}":{b},"a":{a}}}"#));
+            assert_eq!(encode(format!(r#"{{"a": {a}, "{other}": {b}}}"#)), tree, "{a}, {b}");
+        }
+    }
+}
+
+#[test]
+fn chosen_fields_are_those_of_the_whole_record() {
+    let schema = r#"{"type":"record","name":"R","fields":[{"name":"a","type":["null","string"]},
+        {"name":"b","type":["null",{"type":"array","items":"int"}]},{"name":"c","type":{"type":"int","logicalType":"date"}}]}"#;
+    let (codec, mut bytes) = (Codec::new(&SchemaType::Avro, schema, &[]).unwrap(), vec![0, 0, 0, 0, 1]);
+    codec.encode(r#"{"a":"x","b":[1,2],"c":"2026-11-21"}"#, Plain, &mut bytes).unwrap();
+    let chosen = |bytes: &[u8], names: &str| {
+        codec.decode_fields(
+            &Payload::read(None, bytes).unwrap(),
+            &Vec::from_iter(names.split(' ').map(String::from)),
+        )
+    };
+    assert_eq!(chosen(&bytes, "c z").unwrap(), r#"{"c":"2026-11-21"}"#);
+    assert_eq!(chosen(&bytes, "b a").unwrap(), r#"{"a":"x","b":[1,2]}"#);
+    assert_eq!(chosen(&bytes[..bytes.len() - 1], "a"), None);
+}

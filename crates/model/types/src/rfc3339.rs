@@ -37,9 +37,9 @@ pub fn local(text: &str) -> Option<Time> {
 
 /// Reads `2024-05-01` as the days since 1970.
 pub fn days(text: &str) -> Option<i64> {
-    let (year, rest) = text.split_once('-')?;
-    let (month, day) = rest.split_once('-')?;
-    let date = Date { year: number(year, 4)?, month: number(month, 2)?, day: number(day, 2)? };
+    let [_, _, _, _, b'-', _, _, b'-', _, _] = text.as_bytes() else { return None };
+    let date =
+        Date { year: number(&text[..4], 4)?, month: number(&text[5..7], 2)?, day: number(&text[8..], 2)? };
     date.exists().then(|| date.days_since_1970())
 }
 
@@ -62,7 +62,8 @@ fn minutes(text: &str) -> Option<i64> {
 }
 
 fn number(digits: &str, length: usize) -> Option<i64> {
-    digits.parse().ok().filter(|_| digits.len() == length && !digits.starts_with(['+', '-']))
+    let is_valid = digits.len() == length && length > 0 && digits.bytes().all(|byte| byte.is_ascii_digit());
+    is_valid.then(|| digits.bytes().fold(0, |number, digit| 10 * number + i64::from(digit - b'0')))
 }
 
 #[cfg(test)]

@@ -1,14 +1,13 @@
 //! A JSON object as a source. Most records are flat, and their names, strings and integers need no copy.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
 use json_reader::{Reader, Scalar};
 
 use super::datum::Datum;
 use super::error::Checked;
 use super::writer::{Named, Source, Writer};
-use crate::json::{Json, JsonError, Schemas, UNINDEXED_MEMBERS, of_scalar, value};
+use crate::json::{Json, JsonError, Schemas, are_distinct, of_scalar, value};
 
 pub(crate) struct Members<'a> {
     members: Vec<Member<'a>>,
@@ -20,7 +19,7 @@ struct Member<'a> {
     content: Content<'a>,
 }
 
-enum Content<'a> {
+pub(crate) enum Content<'a> {
     Null,
     Text(Cow<'a, str>),
     Integer(i64),
@@ -30,19 +29,19 @@ enum Content<'a> {
 impl<'a> Members<'a> {
     /// `None` unless the text is a valid object whose names differ.
     pub fn parse(text: &'a str) -> Option<Self> {
-        let mut members = Vec::new();
+        let mut members = Vec::with_capacity((text.len() / 8).min(32));
         let read = Reader::whole(text, |reader| {
             reader.object(|reader, name, _| {
                 content(reader).map(|content| members.push(Member { name, content }))
             })
         });
-        let is_new =
-            |(at, member): (usize, &Member<'_>)| members[..at].iter().all(|it| it.name != member.name);
-        let is_distinct = || match members.len() {
-            ..=UNINDEXED_MEMBERS => members.iter().enumerate().all(is_new),
-            count => BTreeSet::from_iter(members.iter().map(|it| &*it.name)).len() == count,
-        };
-        (read.is_ok() && is_distinct()).then_some(Self { members, json_bytes: text.len() })
+        let is_valid = read.is_ok() && are_distinct(&members, |member| &member.name);
+        is_valid.then_some(Self { members, json_bytes: text.len() })
+    }
+
+    /// Each name with its value.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &Content<'_>)> {
+        self.members.iter().map(|member| (&*member.name, &member.content))
     }
 }
 

@@ -13,7 +13,7 @@ pub(crate) use error::Checked;
 pub use error::{DataError, Fault};
 pub use input::InputRules;
 pub(crate) use input::{byte_array, instant, rounding, rounds_integer};
-pub(crate) use members::Members;
+pub(crate) use members::{Content, Members};
 pub use notes::Note;
 pub(crate) use notes::Notes;
 pub use writer::{Named, Source, Writer};

@@ -3,6 +3,8 @@
 //! A [`Source`] describes its value to a [`Writer`], which follows the prepared schema and asks for each part when it is due. The
 //! bytes and the errors are those for the same value in JSON: parsed JSON is encoded by the same calls.
 
+use core::fmt::NumBuffer;
+
 use types::base64;
 
 use super::datum::Datum;
@@ -87,7 +89,7 @@ impl<T: Named> Named for &T {
 
 /// The value as JSON text, with bytes in Base64.
 pub(crate) fn json_text(source: &impl Source) -> Result<String, DataError> {
-    let mut text = JsonText(String::new());
+    let mut text = JsonText(String::with_capacity(source.json_bytes().min(1024)));
     source.write(&mut text, ())?;
     Ok(text.0)
 }
@@ -122,15 +124,16 @@ impl Writer for JsonText {
     type Place = ();
 
     fn scalar(&mut self, (): (), datum: Datum<'_>) -> Checked {
-        self.json((), &datum.to_json(in_base64))
+        match datum {
+            Datum::Text(text) => Quoted(text).append_to(&mut self.0),
+            Datum::Integer(number) => self.0.push_str(number.format_into(&mut NumBuffer::new())),
+            _ => datum.to_json(in_base64).append_to(&mut self.0),
+        }
+        Ok(())
     }
 
     fn json(&mut self, (): (), json: &Json) -> Checked {
-        match json {
-            Json::String(text) => Quoted(text).append_to(&mut self.0),
-            Json::Number(digits) => self.0.push_str(digits),
-            _ => self.0.push_str(&json.to_string()),
-        }
+        json.append_to(&mut self.0);
         Ok(())
     }
 

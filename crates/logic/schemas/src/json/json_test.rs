@@ -70,3 +70,39 @@ proptest! {
         prop_assert_eq!(ours.map(|json| theirs(&json.to_string())), theirs(&text).map(Some));
     }
 }
+
+#[test]
+fn printing_without_a_tree_gives_the_same_text_or_error() {
+    let wide = Vec::from_iter((0..40).map(|at| format!(r#""a{}":{at}"#, at % 39))).join(",");
+    let own = [
+        r#" { "b": 1, "a": [1.10, [], {}, -0], "c": {"b": "\u001f\/\u00f6", "\u0061": true, "a": null} } "#
+            .to_owned(),
+        format!("{{{wide}}}"),
+        format!("[{}]", "1".repeat(NUMBER_LENGTH_MAX + 1)),
+        "[".repeat(DEPTH_MAX + 1) + &"]".repeat(DEPTH_MAX + 1),
+        r#"{"a":1}x"#.to_owned(),
+    ];
+    let quoted = hard_values::texts().into_iter().map(|text| format!("{{ {0}: [{0}] }}", Quoted(&text)));
+    for text in own.into_iter().chain(quoted) {
+        let mut json = String::new();
+        let found = push_compact(&text, &mut json).map_or_else(|error| error.to_string(), |()| json);
+        assert_eq!(found, printed(&text, Comments::Refused));
+    }
+}
+
+#[test]
+fn floats_are_printed_as_debug_prints_them() {
+    fn check(number: impl Float) {
+        let mut json = String::new();
+        push_float(number, &mut json);
+        assert_eq!(json, format!("{number:?}"));
+    }
+    for bits in hard_values::seeded(3).take(20_000) {
+        let short =
+            (bits % 10_u64.pow(1 + (bits >> 60) as u32)) as f64 / 10_f64.powi((bits >> 50) as i32 % 20);
+        for number in [f64::from_bits(bits), short, -short, short * 1e9, (bits >> 12) as f64 / 4.0] {
+            check(number);
+            check(number as f32);
+        }
+    }
+}

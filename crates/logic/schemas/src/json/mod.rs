@@ -2,22 +2,28 @@
 //!
 //! `serde_json` can do so only with features that would change it for every crate of the program.
 
+mod compact;
 mod decimal;
 mod excerpts;
+mod float;
 mod indented;
+mod names;
 mod parser;
 mod respelling;
 
 use std::cmp::Ordering;
-use std::fmt::{self, Write};
+use std::fmt;
 
 use json_reader::{HexCase, push_quoted};
 
+pub(crate) use compact::push_compact;
 pub(crate) use decimal::Decimal;
 pub(crate) use excerpts::{excerpt, listed, quoted};
+pub(crate) use float::{Float, push_float};
 pub use indented::Indented;
+pub(crate) use names::are_distinct;
 pub use parser::{Comments, DEPTH_MAX, JsonError};
-pub(crate) use parser::{NUMBER_LENGTH_MAX, Schemas, UNINDEXED_MEMBERS, of_scalar, value};
+pub(crate) use parser::{NUMBER_LENGTH_MAX, Schemas, of_scalar, value};
 pub use respelling::respelled;
 
 /// A JSON value. `Display` prints it without spaces, and with the escapes of Java's library Jackson.
@@ -68,6 +74,34 @@ impl Json {
         if let Self::Number(digits) = self { digits.parse().ok() } else { None }
     }
 
+    /// Like `Display`, without the cost of a formatter.
+    pub(crate) fn append_to(&self, json: &mut String) {
+        match self {
+            Self::Null => json.push_str("null"),
+            Self::Bool(value) => json.push_str(if *value { "true" } else { "false" }),
+            Self::Number(digits) => json.push_str(digits),
+            Self::String(text) => Quoted(text).append_to(json),
+            Self::Array(items) => {
+                json.push('[');
+                for (at, item) in items.iter().enumerate() {
+                    json.extend((at > 0).then_some(','));
+                    item.append_to(json);
+                }
+                json.push(']');
+            }
+            Self::Object(members) => {
+                json.push('{');
+                for (at, (name, value)) in members.iter().enumerate() {
+                    json.extend((at > 0).then_some(','));
+                    Quoted(name).append_to(json);
+                    json.push(':');
+                    value.append_to(json);
+                }
+                json.push('}');
+            }
+        }
+    }
+
     /// Sorts the members of all objects by their names.
     pub(crate) fn sort_members(&mut self, order: fn(&str, &str) -> Ordering) {
         match self {
@@ -95,27 +129,9 @@ impl From<i64> for Json {
 
 impl fmt::Display for Json {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let comma = |at: usize| if at == 0 { "" } else { "," };
-        match self {
-            Self::Null => f.write_str("null"),
-            Self::Bool(value) => write!(f, "{value}"),
-            Self::Number(digits) => f.write_str(digits),
-            Self::String(text) => Quoted(text).fmt(f),
-            Self::Array(items) => {
-                f.write_char('[')?;
-                for (at, item) in items.iter().enumerate() {
-                    write!(f, "{}{item}", comma(at))?;
-                }
-                f.write_char(']')
-            }
-            Self::Object(members) => {
-                f.write_char('{')?;
-                for (at, (name, value)) in members.iter().enumerate() {
-                    write!(f, "{}{}:{value}", comma(at), Quoted(name))?;
-                }
-                f.write_char('}')
-            }
-        }
+        let mut json = String::new();
+        self.append_to(&mut json);
+        f.write_str(&json)
     }
 }
 

@@ -5,15 +5,13 @@ use std::collections::BTreeMap;
 use json_reader::{Dialect, Expected, HalfSurrogates, Reader, Scalar, SyntaxError};
 
 use super::Json;
+use super::names::{SeenNames, UNINDEXED_MEMBERS};
 
 /// The most arrays and objects inside each other. It bounds the stack of every function that walks a parsed value.
 pub const DEPTH_MAX: usize = 256;
 
 /// Jackson's limit for the characters of a number.
 pub(crate) const NUMBER_LENGTH_MAX: usize = 1000;
-
-/// Among the first members of an object, a search finds a repeated name faster than an index does.
-pub(crate) const UNINDEXED_MEMBERS: usize = 32;
 
 /// Whether `// …` and `/* … */` count as white space, as they do for Avro's Java library.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,10 +82,11 @@ pub(crate) fn of_scalar<const COMMENTS: bool>(
 
 fn object<const COMMENTS: bool>(reader: &mut Reader<'_, Schemas<COMMENTS>>) -> Result<Json, JsonError> {
     let mut members = Vec::new();
-    let mut positions = BTreeMap::new();
+    let (mut seen, mut positions) = (SeenNames::default(), BTreeMap::new());
     reader.object(|reader, name, _| {
         let name = name.into_owned();
-        let position = match members.iter().take(UNINDEXED_MEMBERS).position(|(known, _)| *known == name) {
+        let searched = if seen.may_have_had(&name) { UNINDEXED_MEMBERS } else { 0 };
+        let position = match members.iter().take(searched).position(|(known, _)| *known == name) {
             Some(position) => position,
             None if members.len() < UNINDEXED_MEMBERS => members.len(),
             None => *positions.entry(name.clone()).or_insert(members.len()),

@@ -1,11 +1,9 @@
 //! The data of a JSON Schema, which is JSON itself.
 
-use std::fmt::Write;
-
 use super::constraints::Constraints;
 use super::{read, text, validate};
-use crate::data::{DataError, Fault, InputRules, Steps};
-use crate::json::{Comments, Json};
+use crate::data::{DataError, Fault, InputRules, Members, Steps, json_text};
+use crate::json::{Comments, Json, push_compact};
 use crate::{Referenced, SchemaError};
 
 /// The keywords by which one property can decide what another one may be.
@@ -43,8 +41,16 @@ impl JsonCodec {
 
     /// Validates `json`, and appends it without spaces. Of a repeated name, only the value that was validated is written.
     pub fn encode(&self, json: &str, rules: InputRules, data: &mut Vec<u8>) -> Result<(), DataError> {
-        let mut value = Json::parse(json, Comments::Refused)?;
-        let mut compact = value.to_string();
+        if !rules.applies_formats_and_defaults
+            && let Some(members) = Members::parse(json)
+            && validate::accepts_members(&self.constraints, &members)
+        {
+            data.extend_from_slice(json_text(&members)?.as_bytes());
+            return Ok(());
+        }
+        let (mut value, mut compact) =
+            (Json::parse(json, Comments::Refused)?, String::with_capacity(json.len()));
+        value.append_to(&mut compact);
         value.sort_members(str::cmp);
         let missing = validate::validate(&self.constraints, &value, rules, Steps::for_text(json))?;
         if !missing.is_empty() {
@@ -57,7 +63,6 @@ impl JsonCodec {
     /// Appends `data` as one line. It is not validated: a reader needs to see a record that breaks its schema.
     pub fn decode(data: &[u8], json: &mut String) -> Result<(), DataError> {
         let text = str::from_utf8(data).map_err(|_| Fault::invalid("the data is not UTF-8"))?;
-        let _ = write!(json, "{}", Json::parse(text, Comments::Refused)?);
-        Ok(())
+        Ok(push_compact(text, json)?)
     }
 }

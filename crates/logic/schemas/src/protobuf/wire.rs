@@ -88,7 +88,8 @@ impl<'a> Item<'a> {
 
 /// The items inside the occurrences of a message. Several occurrences are one message, as if their bytes were joined.
 pub(super) fn items<'a>(occurrences: &[Item<'a>]) -> Result<Vec<Item<'a>>, &'static str> {
-    let mut items = Vec::new();
+    // An item has at least two bytes.
+    let mut items = Vec::with_capacity(occurrences.first().map_or(0, |it| (it.bytes.len() / 2).min(32)));
     for mut rest in occurrences.iter().map(|occurrence| occurrence.bytes) {
         while !rest.is_empty() {
             let item = read_item(&mut rest)?;

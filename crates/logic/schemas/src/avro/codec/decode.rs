@@ -3,8 +3,6 @@
 //! Every value prints at least one character. So the limit of the text also bounds the time, even for a huge count of
 //! items that take no bytes.
 
-use std::fmt::Debug;
-
 use super::cursor::{Cursor, Piece, Place};
 use super::logical::Logical;
 use super::plan::{Form, Union};
@@ -12,22 +10,43 @@ use super::scalars::{print_bytes, print_float, print_integer};
 use super::{AvroCodec, JsonStyle, deeper};
 use crate::avro::model::{Field, Kind, TypeId};
 use crate::data::{Checked, Datum, Fault, Note, Notes};
-use crate::json::Quoted;
+use crate::json::{DEPTH_MAX, Float, Quoted};
 
 const TEXT_BYTES_AT_LEAST: usize = 2 << 20;
 const TEXT_BYTES_PER_BYTE: usize = 256;
 const TEXT_BYTES_MAX: usize = 64 << 20;
+/// A deeper field is not skipped, because a reader of the whole JSON might reject it.
+const SKIPPED_DEPTH_MAX: usize = 100;
 
 impl AvroCodec {
     /// Appends the value in `data` to `json`. An error can leave a part of the text there.
     pub fn decode(&self, data: &[u8], style: JsonStyle, json: &mut String, notes: &Notes<'_>) -> Checked {
-        let bytes_max =
-            data.len().saturating_mul(TEXT_BYTES_PER_BYTE).clamp(TEXT_BYTES_AT_LEAST, TEXT_BYTES_MAX);
         json.reserve(self.plans[self.root].openings.iter().map(String::len).sum::<usize>() + 3 * data.len());
-        let cursor = Cursor::new(self, data);
-        let mut decoder = Decoder { codec: self, style, cursor, start: json.len(), bytes_max, json, notes };
+        let mut decoder = Decoder::new(self, data, style, json, notes);
         decoder.value(self.root, 0)?;
         decoder.cursor.end()
+    }
+
+    /// The plain JSON of a record, with only the fields in `names`. `None` if the schema is no record, or the data is corrupt or
+    /// very deep.
+    pub fn decode_fields(&self, data: &[u8], names: &[String]) -> Option<String> {
+        let Kind::Record(record) = &self.types[self.root].kind else { return None };
+        let (mut json, notes) = (String::with_capacity(64), Notes::default());
+        let mut decoder = Decoder::new(self, data, JsonStyle::Plain, &mut json, &notes);
+        decoder.json.push('{');
+        for Field { name, type_id, .. } in &record.fields {
+            if !names.contains(name) {
+                decoder.skip_field(*type_id).ok()?;
+                continue;
+            }
+            decoder.json.extend((decoder.json.len() > 1).then_some(','));
+            Quoted(name).append_to(decoder.json);
+            decoder.json.push(':');
+            decoder.value(*type_id, 1).ok()?;
+        }
+        decoder.cursor.end().ok()?;
+        json.push('}');
+        Some(json)
     }
 }
 
@@ -42,7 +61,38 @@ struct Decoder<'a, 'n> {
     bytes_max: usize,
 }
 
-impl Decoder<'_, '_> {
+impl<'a, 'n> Decoder<'a, 'n> {
+    fn new(
+        codec: &'a AvroCodec,
+        data: &'a [u8],
+        style: JsonStyle,
+        json: &'a mut String,
+        notes: &'a Notes<'n>,
+    ) -> Self {
+        let bytes_max =
+            data.len().saturating_mul(TEXT_BYTES_PER_BYTE).clamp(TEXT_BYTES_AT_LEAST, TEXT_BYTES_MAX);
+        Self { codec, style, cursor: Cursor::new(codec, data), start: json.len(), bytes_max, json, notes }
+    }
+
+    /// A value with parts is printed and then removed, because only its text limits the work.
+    #[inline]
+    fn skip_field(&mut self, id: TypeId) -> Checked {
+        let (reader, start) = (self.cursor.reader.clone(), self.json.len());
+        let mut place = Place(id);
+        loop {
+            match self.cursor.piece(place)? {
+                Piece::Scalar(_) => return Ok(()),
+                Piece::Branch(branch) => place = branch,
+                Piece::Array(_) | Piece::Map(_) | Piece::Record(_) => break,
+            }
+        }
+        self.cursor.reader = reader;
+        self.value(id, DEPTH_MAX - SKIPPED_DEPTH_MAX)?;
+        self.bytes_max -= self.json.len() - start;
+        self.json.truncate(start);
+        Ok(())
+    }
+
     fn value(&mut self, id: TypeId, depth: usize) -> Checked {
         let plan = &self.codec.plans[id];
         match self.cursor.piece(Place(id))? {
@@ -68,7 +118,7 @@ impl Decoder<'_, '_> {
         print_integer(number, logical, self.json);
     }
 
-    fn float(&mut self, number: impl Debug + Copy + Into<f64>) {
+    fn float(&mut self, number: impl Float) {
         if !f64::is_finite(number.into()) {
             self.notes.add(self.json, || Note::Quoted);
         }

@@ -1,13 +1,13 @@
 //! The values that contain no others: their JSON text, and their bytes.
 
 use core::fmt::NumBuffer;
-use std::fmt::{Debug, Write};
+use std::fmt::Write;
 use std::str::FromStr;
 
 use super::logical::Logical;
 use crate::avro::model::Kind;
 use crate::data::{Datum, Fault, byte_array, rounds_integer, varint};
-use crate::json::{Comments, Decimal, Json, Quoted, excerpt, listed};
+use crate::json::{Comments, Decimal, Float, Json, Quoted, excerpt, listed, push_float};
 
 pub fn print_integer(number: i64, logical: Option<Logical>, json: &mut String) {
     if !matches!(logical, Some(Logical::Time(time)) if time.print(number, json).is_some()) {
@@ -16,12 +16,12 @@ pub fn print_integer(number: i64, logical: Option<Logical>, json: &mut String) {
 }
 
 /// A finite number always gets a point or an exponent, so that a union does not take it for an integer.
-pub fn print_float(number: impl Debug + Copy + Into<f64>, json: &mut String) {
+pub fn print_float(number: impl Float, json: &mut String) {
     match number.into() {
         f64::INFINITY => json.push_str("\"Infinity\""),
         f64::NEG_INFINITY => json.push_str("\"-Infinity\""),
         wide if wide.is_nan() => json.push_str("\"NaN\""),
-        _ => _ = write!(json, "{number:?}"),
+        _ => push_float(number, json),
     }
 }
 

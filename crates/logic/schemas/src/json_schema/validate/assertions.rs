@@ -15,7 +15,8 @@ pub fn check(assertion: &Assertion, value: &Json, steps: &mut Steps) -> Checked 
                 && names.contains(&"integer")
             {
                 steps.read(digits)?;
-                if !digits.contains(['.', 'e', 'E']) || !is_draft_4 && number(digits, steps)?.is_integer() {
+                let is_plain = digits.bytes().all(|byte| !matches!(byte, b'.' | b'e' | b'E'));
+                if is_plain || !is_draft_4 && number(digits, steps)?.is_integer() {
                     return Ok(());
                 }
             }

@@ -4,6 +4,7 @@
 
 mod assertions;
 mod defaults;
+mod flat;
 mod parts;
 
 use super::constraints::{Applicator, Constraints, Id, Resource};
@@ -11,6 +12,7 @@ use crate::data::{Checked, Fault, InputRules, Steps};
 use crate::json::{DEPTH_MAX, Json, quoted};
 use defaults::Missing;
 pub use defaults::completed;
+pub use flat::accepts_members;
 
 /// The most schemas inside each other. A recursive schema usually takes up to three for each level of the value.
 const LEVELS_MAX: usize = 3 * DEPTH_MAX + 32;
@@ -22,8 +24,7 @@ pub fn validate<'a>(
     rules: InputRules,
     steps: Steps,
 ) -> Checked<Vec<Missing<'a>>> {
-    let mut walk =
-        Walk { constraints, rules, steps, scope: Vec::new(), evaluated: Vec::new(), missing: Vec::new() };
+    let mut walk = Walk::new(constraints, rules, steps);
     walk.schema(0, value)?;
     Ok(walk.missing)
 }
@@ -40,7 +41,11 @@ struct Walk<'a> {
     missing: Vec<Missing<'a>>,
 }
 
-impl Walk<'_> {
+impl<'a> Walk<'a> {
+    fn new(constraints: &'a Constraints, rules: InputRules, steps: Steps) -> Self {
+        Self { constraints, rules, steps, scope: Vec::new(), evaluated: Vec::new(), missing: Vec::new() }
+    }
+
     fn schema(&mut self, id: Id, value: &Json) -> Checked {
         let (schema, start) = (&self.constraints.schemas[id], self.evaluated.len());
         if self.scope.len() == LEVELS_MAX {

@@ -15,7 +15,13 @@ impl Walk<'_> {
         Ok(())
     }
 
-    fn property(&mut self, properties: &Properties, name: &str, at: usize, value: &Json) -> Checked {
+    pub(super) fn property(
+        &mut self,
+        properties: &Properties,
+        name: &str,
+        at: usize,
+        value: &Json,
+    ) -> Checked {
         self.steps.read(name)?;
         let mut additional = properties.additional;
         for (matcher, id) in &properties.patterns {

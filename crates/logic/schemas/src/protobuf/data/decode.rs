@@ -1,15 +1,15 @@
 //! Prints the bytes of a message as JSON.
 
+use core::fmt::NumBuffer;
 use std::collections::BTreeMap;
-use std::fmt::{Display, Write};
 
 use types::base64;
 
 use super::message::{each_value, sorted};
 use super::well_known::{Form, form, has_null};
 use super::{DataError, TYPE, UNKNOWN, below, packed_type};
-use crate::data::{Note, Notes};
-use crate::json::Quoted;
+use crate::data::{Datum, Note, Notes};
+use crate::json::{Quoted, push_float};
 use crate::protobuf::pool::{Id, Pool, Slot, Type};
 use crate::protobuf::scalar::Scalar;
 use crate::protobuf::wire::{self, Item, WireType};
@@ -27,6 +27,7 @@ pub(in crate::protobuf) fn decode(
     json: &mut String,
     notes: &Notes<'_>,
 ) -> Printed {
+    json.reserve(4 * data.len());
     let start = json.len();
     let end_max = start + JSON_BYTES_MAX + JSON_BYTES_PER_BYTE * data.len();
     Decoder { pool, notes, depth: 0, end_max }
@@ -74,10 +75,10 @@ impl Decoder<'_, '_> {
                 return self.field(slot(first.number)?, &wire::all(&items, first.number), out);
             }
             (Form::Value | Form::Null, _) => out.push_str("null"),
-            (Form::Text(form), _) => put(
-                out,
-                &Quoted(&form.print(&items).ok_or_else(|| format!("expected {}", form.description()))?),
-            ),
+            (Form::Text(form), _) => {
+                Quoted(&form.print(&items).ok_or_else(|| format!("expected {}", form.description()))?)
+                    .append_to(out);
+            }
         }
         Ok(())
     }
@@ -87,12 +88,15 @@ impl Decoder<'_, '_> {
         let (items, unknown) = sorted(self.pool, id, occurrences)?;
         let mut written = items.chunk_by(|first, second| first.number == second.number).peekable();
         let mut never_absent = self.pool[id].never_absent.iter().copied().peekable();
-        while let Some(number) =
-            written.peek().map(|own| own[0].number).into_iter().chain(never_absent.peek().copied()).min()
-        {
+        loop {
+            let number = match (written.peek().map(|own| own[0].number), never_absent.peek().copied()) {
+                (Some(written), Some(never_absent)) => written.min(never_absent),
+                (Some(number), None) | (None, Some(number)) => number,
+                (None, None) => break,
+            };
             never_absent.next_if_eq(&number);
             let own = written.next_if(|own| own[0].number == number).unwrap_or_default();
-            let slot = &self.pool.slots[&(id, number)];
+            let slot = self.pool.slot(id, number).expect("each number is that of a field");
             let is_empty_list = |item: &Item<'_>| item.wire_type == WireType::Sized && item.is_empty();
             match slot.extension {
                 Some(_) if slot.can_be_packed() && own.iter().all(is_empty_list) => continue,
@@ -172,23 +176,33 @@ impl Decoder<'_, '_> {
             Type::Enum(id) => match self.pool.constants.get(&(id, item.bits as i32)) {
                 Some(name) => {
                     self.notes.add(out, || Note::Integer((item.bits as i32).into()));
-                    put(out, &Quoted(name));
+                    Quoted(name).append_to(out);
                 }
-                None => put(out, &(item.bits as i32)),
+                None => self.number(Scalar::Int32, item.bits, out),
             },
-            Type::Scalar(Scalar::String) => put(out, &Quoted(item.text()?)),
+            Type::Scalar(Scalar::String) => Quoted(item.text()?).append_to(out),
             Type::Scalar(Scalar::Bytes) => {
                 self.notes.add(out, || Note::Bytes(item.bytes.to_vec()));
-                put(out, &Quoted(&base64::encode(item.bytes)));
+                Quoted(&base64::encode(item.bytes)).append_to(out);
             }
-            Type::Scalar(scalar) => match scalar.text(item.bits).as_str() {
-                "inf" => self.quoted_number("Infinity", out),
-                "-inf" => self.quoted_number("-Infinity", out),
-                text if scalar.is_long() || text == "NaN" => self.quoted_number(text, out),
-                text => out.push_str(text),
-            },
+            Type::Scalar(scalar) => self.number(scalar, item.bits, out),
         }
         Ok(())
+    }
+
+    /// Also prints a truth value.
+    #[inline]
+    fn number(self, scalar: Scalar, bits: u64, out: &mut String) {
+        match scalar.datum(bits) {
+            Some(Datum::Boolean(truth)) => out.push_str(if truth { "true" } else { "false" }),
+            Some(Datum::Integer(number)) if scalar.is_long() => {
+                self.quoted_number(number.format_into(&mut NumBuffer::new()), out);
+            }
+            Some(Datum::Integer(number)) => out.push_str(number.format_into(&mut NumBuffer::new())),
+            Some(Datum::Float(number)) if number.is_finite() => push_float(number, out),
+            Some(Datum::Double(number)) if number.is_finite() => push_float(number, out),
+            _ => self.quoted_number(&scalar.text(bits).replace("inf", "Infinity"), out),
+        }
     }
 
     fn quoted_number(self, text: &str, out: &mut String) {
@@ -201,7 +215,7 @@ impl Decoder<'_, '_> {
         out.push('{');
         if !url.is_empty() {
             key(out, TYPE);
-            put(out, &Quoted(url));
+            Quoted(url).append_to(out);
         }
         match packed_type(self.pool, url) {
             Some((pool, id)) if form(pool, id).is_none() => {
@@ -221,7 +235,7 @@ impl Decoder<'_, '_> {
 fn end_object(out: &mut String, unknown: &[u8]) {
     if !unknown.is_empty() {
         key(out, UNKNOWN);
-        put(out, &Quoted(&base64::encode(unknown)));
+        Quoted(&base64::encode(unknown)).append_to(out);
     }
     out.push('}');
 }
@@ -233,11 +247,7 @@ fn key(out: &mut String, name: &str) {
 }
 
 fn comma(out: &mut String) {
-    if !out.ends_with(['{', '[']) {
+    if !matches!(out.as_bytes().last(), Some(b'{' | b'[')) {
         out.push(',');
     }
-}
-
-fn put(out: &mut String, value: &dyn Display) {
-    write!(out, "{value}").expect("a string takes any text");
 }
