@@ -58,9 +58,15 @@ impl Expression {
         let cel_filter::Record { partition, offset, timestamp_ms, key, value, headers } = *record;
         match self {
             Self::OfRecord(filter) => filter.matches(record),
-            Self::OfEvent(condition, topic) => condition.holds(
-                &event_rules::Record { topic, partition, offset, timestamp_ms, key, value, headers }.event(),
-            ),
+            Self::OfEvent(condition, topic) => condition.holds_for(&event_rules::Record {
+                topic,
+                partition,
+                offset,
+                timestamp_ms,
+                key,
+                value,
+                headers,
+            }),
         }
     }
 }

@@ -11,10 +11,21 @@ use crate::values::{Shared, Value, wrong_types};
 /// The cost of the message of an error that is absorbed.
 const ERROR_STEPS: usize = 8 * ITEM_STEPS;
 
-pub(crate) fn evaluate(expression: &Expression, usages: &[Usage; 2], record: &Record<'_>) -> Outcome<bool> {
+pub(crate) fn evaluate(
+    expression: &Expression,
+    usages: &[Usage; 2],
+    rejects_spelled_numbers: bool,
+    record: &Record<'_>,
+) -> Outcome<bool> {
     let texts = Texts::default();
     let budget = Budget::for_record(record.size_bytes());
-    Evaluation { fields: Fields::new(record, &texts, usages), variables: Vec::new(), budget }.test(expression)
+    Evaluation {
+        fields: Fields::new(record, &texts, usages),
+        variables: Vec::new(),
+        budget,
+        rejects_spelled_numbers,
+    }
+    .test(expression)
 }
 
 struct Evaluation<'a, 'r> {
@@ -22,6 +33,7 @@ struct Evaluation<'a, 'r> {
     /// Of the enclosing macros, the outermost first.
     variables: Vec<Value<'a>>,
     budget: Budget,
+    rejects_spelled_numbers: bool,
 }
 
 impl<'a> Evaluation<'a, '_> {
@@ -62,7 +74,14 @@ impl<'a> Evaluation<'a, '_> {
             Kind::Not => Ok(Value::Bool(!self.test(&operands[0])?)),
             Kind::Negate => operators::negate(&self.value(&operands[0])?),
             Kind::Binary(operator) => {
-                operator.apply(&self.value(&operands[0])?, &self.value(&operands[1])?, &mut self.budget)
+                let (left, right) = (self.value(&operands[0])?, self.value(&operands[1])?);
+                let result = operator.apply(&left, &right, &mut self.budget)?;
+                if self.rejects_spelled_numbers && operator.misses_spelled_number(&left, &right, &result) {
+                    return Err(failed(
+                        "a number is compared with the same number as a string; convert the string with int() or double()",
+                    ));
+                }
+                Ok(result)
             }
             Kind::And | Kind::Or => {
                 let decisive = matches!(expression.kind, Kind::Or);

@@ -37,6 +37,7 @@ pub struct Filter {
     expression: syntax::Expression,
     /// What the expression reads of the key, and of the value.
     usages: [usage::Usage; 2],
+    rejects_spelled_numbers: bool,
 }
 
 impl Filter {
@@ -51,17 +52,27 @@ impl Filter {
         parser::parse(text, None).map(Self::of)
     }
 
-    /// As [`Self::parse`], but the only variable is `name`, which is the value of the record.
+    /// As [`Self::parse`], but the only variable is `name`, which is the value of the record. Testing a number for equality with
+    /// the string that spells it is an error: CEL's `false` would hide that the data has its numbers in strings.
     ///
     /// # Errors
     ///
     /// As [`Self::parse`].
     pub fn parse_about(name: &str, text: &str) -> Result<Filter, ParseError> {
-        parser::parse(text, Some(name)).map(Self::of)
+        Ok(Self { rejects_spelled_numbers: true, ..Self::of(parser::parse(text, Some(name))?) })
     }
 
     fn of(expression: syntax::Expression) -> Self {
-        Filter { usages: expression.usages(), expression }
+        Filter { usages: expression.usages(), expression, rejects_spelled_numbers: false }
+    }
+
+    /// The names of the fields that the expression reads in the object at `path` of the value; `None` if it reads the whole object.
+    pub fn fields_read(&self, path: &[&str]) -> Option<Vec<String>> {
+        match path.iter().try_fold(&self.usages[1], |usage, name| usage.field(name)) {
+            None => Some(Vec::new()),
+            Some(usage::Usage::Fields(fields)) => Some(fields.iter().map(|(name, _)| name.clone()).collect()),
+            Some(usage::Usage::Whole) => None,
+        }
     }
 
     /// Whether the expression is true for `record`.
@@ -76,6 +87,6 @@ impl Filter {
     /// `matches` costs 8 steps for each byte of the text and each character or class of the pattern, with counted
     /// repetitions written out: the pattern of a UUID can search about 60 KB.
     pub fn matches(&self, record: &Record<'_>) -> Result<bool, EvaluationError> {
-        evaluation::evaluate(&self.expression, &self.usages, record)
+        evaluation::evaluate(&self.expression, &self.usages, self.rejects_spelled_numbers, record)
     }
 }

@@ -69,6 +69,26 @@ impl Operator {
         Ok(Value::Bool(truth))
     }
 
+    /// Whether a test for equality has its `result` only because one side is a number, and the other a string with that number.
+    pub(crate) fn misses_spelled_number(
+        self,
+        left: &Value<'_>,
+        right: &Value<'_>,
+        result: &Value<'_>,
+    ) -> bool {
+        const DIGITS_MAX: usize = 40;
+        let spells = |text: &Value<'_>, number: &Value<'_>| match (text, number.number()) {
+            (Value::Text(text), Some(number)) => text.len() <= DIGITS_MAX && text.parse() == Ok(number),
+            _ => false,
+        };
+        let is_spelled = |other: &Value<'_>| spells(left, other) || spells(other, left);
+        match (self, right, result) {
+            (Self::Equal | Self::NotEqual, ..) => is_spelled(right),
+            (Self::In, Value::List(list), Value::Bool(false)) => list.iter().any(is_spelled),
+            _ => false,
+        }
+    }
+
     /// `None` if an operand is NaN.
     fn compare<'a>(
         self,

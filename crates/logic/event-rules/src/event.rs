@@ -43,6 +43,11 @@ impl Record<'_> {
     /// In the last two, a key of UTF-8 is the `partitionkey` unless a header names one. `data` is a string if the value is not JSON,
     /// or if `content-type` names another format. A value that is not UTF-8 is in `data_base64`.
     pub fn event(&self) -> Cow<'_, str> {
+        self.event_with(true)
+    }
+
+    /// Unless it `needs_attributes`, the event may have only its data.
+    pub(crate) fn event_with(&self, needs_attributes: bool) -> Cow<'_, str> {
         let content_type = self.header(b"content-type");
         let media_type = content_type.as_deref().map(media_type);
         if media_type.as_ref().is_some_and(|it| it.starts_with("application/cloudevents"))
@@ -53,23 +58,31 @@ impl Record<'_> {
         let is_binary = self.header(b"ce_specversion").is_some();
         let listed = self.header(TYPED.as_bytes()).filter(|_| is_binary);
         let typed = Vec::from_iter(listed.iter().flat_map(|it| it.split(',').take(TYPED_NAMES_MAX)));
-        let mut attributes = if is_binary { self.of_headers(&typed) } else { self.own() };
-        attributes.extend(content_type.map(|it| ("datacontenttype", it)));
+        let mut event = String::with_capacity(256 + self.value.map_or(0, <[u8]>::len));
+        if needs_attributes {
+            let mut attributes = if is_binary { self.of_headers(&typed) } else { self.own() };
+            attributes.extend(content_type.map(|it| ("datacontenttype", it)));
+            self.push_attributes(&mut event, attributes, &typed);
+        } else {
+            event.push_str(r#"{"specversion":"1.0""#);
+        }
+        self.push_data(&mut event, media_type.as_deref(), &typed);
+        event.push('}');
+        event.into()
+    }
+
+    fn push_attributes<'a>(&'a self, event: &mut String, mut attributes: Attributes<'a>, typed: &[&str]) {
         if let Some(key) = self.key.and_then(|key| str::from_utf8(key).ok()) {
             attributes.entry("partitionkey").or_insert(key.into());
         }
-        let mut event = String::with_capacity(256 + self.value.map_or(0, <[u8]>::len));
         for (name, value) in attributes {
             event.extend([if event.is_empty() { "{\"" } else { ",\"" }, name, "\":"]);
             match typed.contains(&name) && !value.contains(['{', '[', '"']) && json::fits_into_object(&value)
             {
                 true => event.push_str(&value),
-                false => push_quoted(&mut event, &value, HexCase::Lower),
+                false => push_quoted(event, &value, HexCase::Lower),
             }
         }
-        self.push_data(&mut event, media_type.as_deref(), &typed);
-        event.push('}');
-        event.into()
     }
 
     fn own(&self) -> Attributes<'_> {

@@ -78,3 +78,43 @@ fn a_condition_compares_fields_of_the_event() {
         "column 1: unknown variable `record`; the only one is `event`"
     );
 }
+
+#[test]
+fn a_condition_judges_a_record_as_its_whole_event() {
+    let binary: [(&[u8], _); 2] = [(b"ce_specversion", Some(&b"1.0"[..])), (b"ce_type", Some(b"paid"))];
+    let structured: [(&[u8], _); 1] = [(b"content-type", Some(&b"application/cloudevents+json"[..]))];
+    for text in [
+        "event.data.n > 1",
+        "has(event.data)",
+        "event.data == '1,'",
+        "event.type == 'paid'",
+        "size(event) > 2",
+    ] {
+        let condition = Condition::parse(text).unwrap();
+        for value in [&br#"{"n":2}"#[..], br#"{"data":{"n":2}}"#, b"1,", b"\xff"] {
+            for headers in [&[][..], &binary, &structured] {
+                let record = record(value, headers);
+                assert_eq!(condition.holds_for(&record), condition.holds(&record.event()), "{text}");
+            }
+        }
+    }
+    let fields = |text| Condition::parse(text).unwrap().data_fields().map(|names| names.join(" "));
+    assert_eq!(fields("event.data.a.b < event.data['c']").as_deref(), Some("a c"));
+    assert_eq!((fields("size(event.data) > 1"), fields("size(event) > 1")), (None, None));
+}
+
+#[test]
+fn a_number_in_a_string_is_never_silently_unequal_to_itself() {
+    let holds = |text| Condition::parse(text).unwrap().holds(r#"{"id":"20"}"#).map_err(|it| it.to_string());
+    for text in ["event.id == 20", "20.0 != event.id", "event.id in [7, 20]"] {
+        assert!(holds(text).is_err_and(|reason| reason.contains("int()")), "{text}");
+    }
+    for text in [
+        "int(event.id) == 20",
+        "event.id != 7",
+        "event.id in [20, '20']",
+        "event.id == 20 || event.id == '20'",
+    ] {
+        assert_eq!(holds(text), Ok(true), "{text}");
+    }
+}

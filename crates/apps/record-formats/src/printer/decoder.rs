@@ -88,6 +88,13 @@ impl Decoder {
         }
     }
 
+    /// The registry, if a record has needed it, and values are decoded as conditions expect.
+    pub(super) fn plain_registry(&self) -> Option<&RegistryClient> {
+        let is_decoding =
+            self.style == JsonStyle::Plain && matches!(self.demand, Demand::Required | Demand::Expected);
+        LazyCell::get(&self.registry)?.as_ref().filter(|_| is_decoding)
+    }
+
     /// The JSON of a part of the record; `None` if that part stays as it is.
     pub(super) fn json(
         &mut self,

@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use client::ClientError;
 use client::consumer::PartitionRecords;
 use record::{BatchHeader, RecordView};
-use registry_client::Part;
+use registry_client::{Matchable, Part};
 use schemas::json::Quoted;
 use terminal::failure::Failure;
 use types::{Offset, TopicPartition};
@@ -160,9 +160,7 @@ impl Printer {
         batch: Option<&BatchHeader>,
         record: &RecordView<'_>,
     ) -> Result<(), Stop> {
-        let mut json =
-            |part| self.decoder.as_mut().map_or(Ok(None), |decoder| decoder.json(partition, part, record));
-        let key = json(Part::Key)?.map(|it| it.json);
+        let key = self.decoded(partition, Part::Key, record)?.map(|it| it.json);
         let is_wanted = |wanted: &String| match &key {
             Some(json) => json == wanted || *json == Quoted(wanted).to_string(),
             None => record.key == Some(wanted.as_bytes()),
@@ -170,14 +168,30 @@ impl Printer {
         if !self.key.as_ref().is_none_or(is_wanted) {
             return Ok(());
         }
-        let decoded = json(Part::Value)?;
-        let key = key.as_deref().map(str::as_bytes);
-        let value = decoded.as_ref().map(|it| it.json.as_bytes());
-        let record = &RecordView { key: key.or(record.key), value: value.or(record.value), ..*record };
+        let record = &RecordView { key: key.as_deref().map(str::as_bytes).or(record.key), ..*record };
+        if let Some(selection) = &self.selection
+            && let Some(registry) =
+                self.decoder.as_ref().map_or(selection.registry(), Decoder::plain_registry)
+            && selection.rules_out(registry, partition, record)
+        {
+            return Ok(());
+        }
+        let decoded = self.decoded(partition, Part::Value, record)?;
+        let record =
+            &RecordView { value: decoded.as_ref().map(|it| it.json.as_bytes()).or(record.value), ..*record };
         match &self.selection {
             Some(selection) if !selection.wants(partition, record, decoded.as_ref())? => Ok(()),
             _ => self.write(partition, batch, record),
         }
+    }
+
+    fn decoded(
+        &mut self,
+        partition: &TopicPartition,
+        part: Part,
+        record: &RecordView<'_>,
+    ) -> Result<Option<Matchable>, Failure> {
+        self.decoder.as_mut().map_or(Ok(None), |decoder| decoder.json(partition, part, record))
     }
 
     /// Writes one record into the buffer, and counts it.

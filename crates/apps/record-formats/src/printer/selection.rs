@@ -6,6 +6,7 @@ use std::fmt::Display;
 use event_rules::{Condition, Matcher, Mismatch, Pattern, Record, TooCostly, Verdict};
 use record::RecordView;
 use registry_client::{Encoded, JsonStyle, Matchable, Part, RegistryClient};
+use schemas::payload::Payload;
 use serde_json::Value;
 use terminal::failure::Failure;
 use terminal::log_output;
@@ -46,6 +47,30 @@ impl Selection {
         Self { registry: Some((LazyCell::new(connect), runtime)), ..self }
     }
 
+    /// The registry, if a record has needed it.
+    pub(super) fn registry(&self) -> Option<&RegistryClient> {
+        LazyCell::get(&self.registry.as_ref()?.0)?.as_ref().ok()
+    }
+
+    /// Whether the condition is false, judged only by the fields that it reads. That spares most of the decoding of an Avro record.
+    pub(super) fn rules_out(
+        &self,
+        registry: &RegistryClient,
+        place: &TopicPartition,
+        record: &RecordView<'_>,
+    ) -> bool {
+        let verdict = || {
+            let condition = self.condition.as_ref().filter(|_| self.pattern.is_none())?;
+            let (names, encoded) =
+                (condition.data_fields()?, Encoded::of(&place.topic, Part::Value, record)?);
+            let payload = Payload::read(encoded.header, encoded.bytes).ok()?;
+            let json = registry.cached_codec_of(encoded).ok()??.decode_fields(&payload, names)?;
+            check_headers(place.partition.0, record).ok()?;
+            condition.holds_for(&for_rules(place, record, Some(&json), &mut Vec::new())).ok()
+        };
+        verdict() == Some(false)
+    }
+
     /// Fails for a record that cannot be judged, because the output would look complete without it.
     pub(super) fn wants(
         &self,
@@ -53,23 +78,16 @@ impl Selection {
         record: &RecordView<'_>,
         printed: Option<&Matchable>,
     ) -> Result<bool, Failure> {
-        let (topic, partition, offset) = (&*place.topic, place.partition.0, record.offset.0);
+        let offset = record.offset.0;
         let failed = |reason: &dyn Display| {
             Failure::runtime("rule", reason).about(format!("offset {offset} of {place}"))
         };
-        check_headers(partition, record)?;
+        check_headers(place.partition.0, record)?;
         let own = if printed.is_some() { None } else { self.json(place, record)? };
-        let decoded = printed.or(own.as_ref());
-        let mut headers = Vec::from_iter(record.headers.iter().map(|header| (header.key, header.value)));
-        if decoded.is_some() {
-            headers.retain(|(key, _)| *key != CONTENT_TYPE);
-            headers.push((CONTENT_TYPE, Some(b"application/json")));
-        }
-        let RecordView { timestamp: timestamp_ms, key, value, .. } = *record;
-        let value = decoded.map(|it| it.json.as_bytes()).or(value);
-        let record = Record { topic, partition, offset, timestamp_ms, key, value, headers: &headers };
-        let event = record.event();
+        let (decoded, mut headers) = (printed.or(own.as_ref()), Vec::new());
+        let record = for_rules(place, record, decoded.map(|it| &*it.json), &mut headers);
         if let Some((pattern, matcher)) = &self.pattern {
+            let event = record.event();
             let quoted_numbers = decoded.map(|it| &it.quoted_numbers[..]).unwrap_or_default();
             let found = matcher.find_decoded(&event, quoted_numbers).map_err(|error| failed(&error))?;
             if !found.matched.is_empty() {
@@ -84,7 +102,7 @@ impl Selection {
                 return Ok(false);
             }
         }
-        self.condition.as_ref().map_or(Ok(true), |condition| condition.holds(&event)).map_err(|error| {
+        self.condition.as_ref().map_or(Ok(true), |condition| condition.holds_for(&record)).map_err(|error| {
             failed(&format!("the condition: {error}")).with("--pattern or has() can leave out such records")
         })
     }
@@ -117,6 +135,31 @@ impl Selection {
         let subject =
             format!("the value at offset {} of {place} cannot be judged without its schema", record.offset);
         Err(failure.about(subject).with("--raw judges its bytes"))
+    }
+}
+
+/// The record with `json` in place of its value. `headers` gets its headers.
+fn for_rules<'a, 'h>(
+    place: &'a TopicPartition,
+    record: &RecordView<'a>,
+    json: Option<&'a str>,
+    headers: &'h mut Vec<(&'a [u8], Option<&'a [u8]>)>,
+) -> Record<'h> {
+    headers.extend(record.headers.iter().map(|header| (header.key, header.value)));
+    if json.is_some() {
+        headers.retain(|(key, _)| *key != CONTENT_TYPE);
+        headers.push((CONTENT_TYPE, Some(b"application/json")));
+    }
+    let RecordView { offset, timestamp: timestamp_ms, key, value, .. } = *record;
+    let value = json.map(str::as_bytes).or(value);
+    Record {
+        topic: &place.topic,
+        partition: place.partition.0,
+        offset: offset.0,
+        timestamp_ms,
+        key,
+        value,
+        headers,
     }
 }
 
