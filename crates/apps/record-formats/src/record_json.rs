@@ -167,7 +167,7 @@ pub(crate) type Fields = Vec<(String, Option<Vec<u8>>)>;
 /// # Errors
 /// If it is not an object.
 pub(crate) fn fields(text: &[u8]) -> Result<Fields, String> {
-    let mut fields = Vec::new();
+    let mut fields = Vec::with_capacity((text.len() / 8).min(32));
     each_field(text, |name, rest| {
         fields.push((name.to_owned(), bytes_of(rest)?));
         Ok(())

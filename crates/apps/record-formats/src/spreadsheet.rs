@@ -10,7 +10,8 @@ const EXACT_DIGITS: usize = 15;
 
 /// Returns the cell with an apostrophe in front if a spreadsheet would run or change the cell. Numbers such as `-5` stay as they are.
 pub fn inert_bytes(cell: &[u8]) -> Cow<'_, [u8]> {
-    match is_identifier(cell) || is_formula(&String::from_utf8_lossy(cell)) {
+    let may_be_formula = cell.first().is_some_and(|first| !first.is_ascii_alphanumeric());
+    match is_identifier(cell) || may_be_formula && is_formula(&String::from_utf8_lossy(cell)) {
         true => [b"'", cell].concat().into(),
         false => cell.into(),
     }

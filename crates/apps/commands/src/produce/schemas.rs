@@ -4,9 +4,11 @@ use std::io::Write;
 
 use clap::Args;
 use operations::registry::{RegistryArguments, subject_and_version};
-use record_formats::input::{Encoders, Inference, TypedColumns};
+use record_formats::input::{Encoders, Inference, Titles, TypedColumns};
 use record_formats::registry::failure;
-use registry_client::{InputRules, JsonStyle, Part, SchemaChoice, SchemaSource, SchemaText, SchemaType};
+use registry_client::{
+    InputRules, JsonStyle, Part, RegistryClient, SchemaChoice, SchemaId, SchemaSource, SchemaText, SchemaType,
+};
 use terminal::failure::Failure;
 use terminal::log_output;
 
@@ -96,7 +98,7 @@ pub(super) async fn encoders(
     let key = encoder(Part::Key, &schemas.key_schema, &schemas.key_message).await?;
     if !schemas.infer_schema {
         let value = encoder(Part::Value, &schemas.schema, &schemas.message).await?;
-        return Ok(Some(Encoders { key, value, ..plain }));
+        return with_titles(&registry, Encoders { key, value, ..plain }).await.map(Some);
     }
     let ((schema, typed_columns), subject) = (infer(arguments, records).await?, Part::Value.subject(topic));
     // A new version would change what all readers and writers of the topic get.
@@ -112,7 +114,21 @@ pub(super) async fn encoders(
             ));
         })?,
     };
-    Ok(Some(Encoders { key, value, typed_columns: Some(typed_columns), ..plain }))
+    with_titles(&registry, Encoders { key, value, typed_columns: Some(typed_columns), ..plain })
+        .await
+        .map(Some)
+}
+
+/// Lets the columns of a table find their Avro fields by the headers in the schema.
+async fn with_titles(registry: &RegistryClient, mut encoders: Encoders) -> Result<Encoders, Failure> {
+    if let Some(value) = encoders.value.as_ref().filter(|it| it.schema_type == SchemaType::Avro)
+        && let Some(columns) = encoders.typed_columns.take()
+    {
+        let found =
+            registry.schema(SchemaId::Number(value.id), value.subject.as_deref()).await.map_err(failure)?;
+        encoders.typed_columns = Some(columns.with_titles(Titles::of(&found.schema.text)));
+    }
+    Ok(encoders)
 }
 
 /// `--infer-schema --dry-run`, which needs no cluster.

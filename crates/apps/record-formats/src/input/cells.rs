@@ -53,6 +53,9 @@ impl<R: Read> Rows<R> {
     pub(super) fn read(&mut self, row: &mut ByteRecord) -> Result<bool, String> {
         row.clear();
         self.number += 1;
+        if self.read_plain(row) {
+            return Ok(true);
+        }
         let (mut cell, mut within, mut size) = (Vec::new(), Within::Start, 0);
         loop {
             let Some(byte) = self.byte()? else {
@@ -105,6 +108,21 @@ impl<R: Read> Rows<R> {
                 }
             };
         }
+    }
+
+    /// Reads a row at once if it has no quotes, and is complete in the buffer.
+    fn read_plain(&mut self, row: &mut ByteRecord) -> bool {
+        let rest = &self.buffer[self.next..];
+        let skipped = usize::from(self.is_after_return && rest.starts_with(b"\n"));
+        let rest = &rest[skipped..];
+        let Some(end) = memchr::memchr3(b'\n', b'\r', b'"', rest) else { return false };
+        if rest[end] == b'"' || end >= self.size_max || self.is_spaced {
+            return false;
+        }
+        rest[..end].split(|byte| *byte == self.separator).for_each(|cell| row.push_field(cell));
+        self.is_after_return = rest[end] == b'\r';
+        self.next += skipped + end + 1;
+        true
     }
 
     fn byte(&mut self) -> Result<Option<u8>, String> {

@@ -7,7 +7,7 @@ use schemas::json::Json;
 use types::rfc3339;
 
 use super::reading::{Chunk, Form};
-use super::spelling::{Number, Spelling, boolean, field_names, plain_integer};
+use super::spelling::{Number, Spelling, boolean, field_names, is_plain_fraction, plain_integer};
 use super::typed_columns::TypedColumns;
 use crate::datetime::{self, CellTime, DateOrder};
 
@@ -55,7 +55,7 @@ struct Fraction {
 impl Fraction {
     fn of(json: &str) -> Self {
         let (whole, digits) = json.split_once('.').unwrap_or((json, ""));
-        let is_plain = !json.contains(['e', 'E']);
+        let is_plain = !json.bytes().any(|byte| matches!(byte, b'e' | b'E'));
         let fits = is_plain && !digits.is_empty() && whole.len().max(digits.len()) <= DECIMAL_DIGITS;
         Self {
             scale: fits.then_some(digits.len()),
@@ -109,7 +109,7 @@ impl Inference {
                 });
                 self.columns.len() - 1
             });
-            self.columns[at].add(cell.trim(), &self.spelling);
+            self.columns[at].add(cell, &self.spelling);
         }
     }
 
@@ -162,6 +162,8 @@ impl Inference {
 
 impl Column {
     fn add(&mut self, cell: &str, spelling: &Spelling) {
+        let is_trimmed = matches!(cell.as_bytes(), [b'!'..=b'~'] | [b'!'..=b'~', .., b'!'..=b'~']);
+        let cell = if is_trimmed { cell } else { cell.trim() };
         if cell.is_empty() {
             return;
         }
@@ -188,6 +190,11 @@ impl Column {
     fn kind_of(&mut self, cell: &str, spelling: &Spelling) -> Result<Kind, (Kind, String)> {
         if let Some(kind) = evident_kind(cell) {
             return Ok(kind);
+        }
+        if cell.len() <= DOUBLE_DIGITS && is_plain_fraction(cell, self.mark) {
+            self.mark = Some('.');
+            self.fractions.insert((None, Fraction::of(cell)));
+            return Ok(Kind::Double);
         }
         if cell.len() > 1 && boolean(cell).is_some() {
             return Ok(Kind::Boolean);

@@ -33,4 +33,4 @@ pub use reading::{Chunk, Form, InputError, read_in_thread};
 pub use rows::RowFormat;
 pub use sources::{Encoded, Input, progress, whole_text};
 pub use spelling::Spelling;
-pub use typed_columns::TypedColumns;
+pub use typed_columns::{Titles, TypedColumns};

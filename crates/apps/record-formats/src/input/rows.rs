@@ -1,6 +1,5 @@
 //! Tables (CSV, RFC 4180) as spreadsheets and databases save them: a header, then one record in each row.
 
-use std::collections::VecDeque;
 use std::io::{Cursor, Read};
 use std::sync::Arc;
 
@@ -70,28 +69,39 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
         ));
     }
     rows.is_spaced = rows.separator != b' ' && names.iter().skip(1).all(|name| name.starts_with(b" "));
-    let mut ahead = read_ahead(rows, &names)?;
+    let ahead = read_ahead(rows, &names)?;
     let header = Header::new(&names, format).map_err(|reason| (number, reason))?;
-    while let Some((number, mut row)) =
-        ahead.pop_front().map_or_else(|| next_filled(rows), |row| Ok(Some(row)))?
-    {
+    let push = |number: u64, row: &mut ByteRecord| {
         while format.allows_short_rows && row.len() < names.len() {
             row.push_field(b"");
         }
-        parsed.push(number, header.record(&row, parsed).map_err(|reason| (number, reason))?);
+        header
+            .record(row, parsed)
+            .map(|record| parsed.push(number, record))
+            .map_err(|reason| (number, reason))
+    };
+    ahead.into_iter().try_for_each(|(number, mut row)| push(number, &mut row))?;
+    let mut row = ByteRecord::new();
+    while read_filled(rows, &mut row)? {
+        push(rows.number, &mut row)?;
     }
     Ok(())
 }
 
-/// The next row and its number. Spreadsheets save empty rows below a table.
+/// The next row and its number.
 fn next_filled(rows: &mut Rows<impl Read>) -> Result<Option<(u64, ByteRecord)>, (u64, String)> {
-    let mut row = ByteRecord::with_capacity(256, 32);
-    while rows.read(&mut row).map_err(|reason| (rows.number, reason))? {
-        if filled(&row) > 0 {
-            return Ok(Some((rows.number, row)));
+    let mut row = ByteRecord::new();
+    Ok(read_filled(rows, &mut row)?.then_some((rows.number, row)))
+}
+
+/// False at the end of the input. Spreadsheets save empty rows below a table.
+fn read_filled(rows: &mut Rows<impl Read>, row: &mut ByteRecord) -> Result<bool, (u64, String)> {
+    while rows.read(row).map_err(|reason| (rows.number, reason))? {
+        if !row.as_slice().trim_ascii().is_empty() {
+            return Ok(true);
         }
     }
-    Ok(None)
+    Ok(false)
 }
 
 fn filled(row: &ByteRecord) -> usize {
@@ -103,9 +113,9 @@ fn filled(row: &ByteRecord) -> usize {
 fn read_ahead(
     rows: &mut Rows<impl Read>,
     header: &ByteRecord,
-) -> Result<VecDeque<(u64, ByteRecord)>, (u64, String)> {
+) -> Result<Vec<(u64, ByteRecord)>, (u64, String)> {
     let names = filled(header);
-    let mut ahead = VecDeque::new();
+    let mut ahead = Vec::new();
     // The last column may have no name.
     let is_short = !header[0].is_empty() && (names <= 2 || names + 1 < header.len());
     let begins_with_digit = |cell: &[u8]| cell.first().is_some_and(u8::is_ascii_digit);
@@ -127,7 +137,7 @@ fn read_ahead(
                 ),
             ));
         }
-        ahead.push_back((number, row));
+        ahead.push((number, row));
     }
     Ok(ahead)
 }
@@ -170,10 +180,12 @@ impl Header {
             cells.value = cells.value.map(|value| value.filter(|value| !value.is_empty()));
         }
         cells.record(|| {
-            let mut table = parsed.table(&self.names);
-            for cell in row.iter().take(self.names.len()) {
-                table.push(text(cell)?);
+            let cells = row.iter().take(self.names.len());
+            // Two invalid cells can be valid together.
+            if !row.as_slice().is_ascii() {
+                cells.clone().try_for_each(|cell| text(cell).map(drop))?;
             }
+            parsed.table(&self.names).push_row(text(row.as_slice())?, cells.map(<[u8]>::len));
             Ok(Vec::new())
         })
     }

@@ -29,12 +29,7 @@ pub(super) enum Number {
 impl Number {
     /// `None` if the cell is no number. Leading zeros are those of a code, and would be lost.
     pub(super) fn read(cell: &str) -> Option<Self> {
-        if let Some((whole, fraction)) = cell.split_once('.')
-            && plain_integer(whole).is_some()
-            && !matches!(fraction.len(), 0 | 3)
-            && fraction.bytes().all(|byte| byte.is_ascii_digit())
-        {
-            // The usual case: only three digits could also be thousands.
+        if is_plain_fraction(cell, None) {
             return Some(Self::Certain(cell.to_owned(), Some('.')));
         }
         let cell = cell.trim().replace('\u{2212}', "-");
@@ -86,6 +81,19 @@ impl Number {
             }
         }
     }
+}
+
+/// Whether the cell is a number with a decimal point, as JSON spells it. Three digits after the point could also be thousands, unless
+/// the number starts with 0 or the column's `mark` is known.
+#[inline]
+pub(super) fn is_plain_fraction(cell: &str, mark: Option<char>) -> bool {
+    let digits = cell.strip_prefix('-').unwrap_or(cell).as_bytes();
+    let (whole, rest) = digits.split_at(digits.iter().take_while(|byte| byte.is_ascii_digit()).count());
+    let [b'.', fraction @ ..] = rest else { return false };
+    matches!(whole, [b'0'] | [b'1'..=b'9', ..])
+        && !fraction.is_empty()
+        && fraction.iter().all(u8::is_ascii_digit)
+        && mark.map_or(fraction.len() != 3 || whole == b"0", |mark| mark == '.')
 }
 
 /// The number, if the cell is exactly its usual text.

@@ -42,10 +42,14 @@ impl Table {
         Self { names, text: String::new(), bounds: vec![0] }
     }
 
-    /// Adds the next cell. Each row has one for each name.
-    pub(super) fn push(&mut self, cell: &str) {
-        self.text.push_str(cell);
-        self.bounds.push(self.text.len());
+    /// Adds a row: its cells without separators, and the length of the cell for each name.
+    pub(super) fn push_row(&mut self, cells: &str, lengths: impl Iterator<Item = usize>) {
+        let mut end = self.text.len();
+        self.text.push_str(cells);
+        self.bounds.extend(lengths.map(|length| {
+            end += length;
+            end
+        }));
     }
 
     /// About the size of the rows in the input, in bytes.

@@ -1,6 +1,7 @@
 //! Records as a table: CSV (RFC 4180) with a header, as spreadsheets open it and `milena produce --csv` reads it.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use record::RecordView;
@@ -21,6 +22,7 @@ pub struct Table {
     instead: String,
     separator: u8,
     has_header: bool,
+    has_repeated_column: bool,
     /// Whether a value that starts like a schema id was written as bytes.
     has_encoded_value: bool,
     /// Converts the text of a cell, or the name of a column, into the bytes that are written.
@@ -44,6 +46,7 @@ impl Table {
             instead: String::new(),
             separator,
             has_header: false,
+            has_repeated_column: false,
             has_encoded_value: false,
             written: spreadsheet::inert_bytes,
         }
@@ -70,8 +73,10 @@ impl Table {
         }
         let columns =
             self.columns.get_or_insert_with(|| cells.iter().map(|(name, _)| name.clone()).collect());
-        let unknown = cells.iter().find(|(name, _)| !columns.contains(name));
-        if let Some((name, _)) = unknown.filter(|_| !self.is_chosen) {
+        // Most records have the fields of the first one, in the same order.
+        let is_in_order = cells.iter().map(|(name, _)| name).eq(columns.iter());
+        let mut unknown = cells.iter().take_while(|_| !is_in_order && !self.is_chosen);
+        if let Some((name, _)) = unknown.find(|(name, _)| !columns.contains(name)) {
             let words = format!(
                 "the record at offset {} has the field {name}, which the first one did not have: name all columns with \
                  --columns {},{name}",
@@ -80,21 +85,24 @@ impl Table {
             );
             return Ok(Err(Failure::usage("columns", words)));
         }
+        // A writer flushes what it writes to, which would take a system call for each record.
         let mut rows = csv::WriterBuilder::new()
             .delimiter(self.separator)
             .buffer_capacity(1 << 10)
             .flexible(true)
-            .from_writer(output);
+            .from_writer(Vec::new());
         if !self.has_header {
             rows.write_record(columns.iter().map(String::as_bytes).map(self.written))?;
             self.has_header = true;
+            self.has_repeated_column = BTreeSet::from_iter(&*columns).len() < columns.len();
         }
-        let cell = |column: &String| {
-            let found = cells.iter().find(|(name, _)| name == column);
+        let cell = |(at, column): (usize, &String)| {
+            let first = if is_in_order && !self.has_repeated_column { at } else { 0 };
+            let found = cells[first..].iter().find(|(name, _)| name == column);
             found.and_then(|(_, bytes)| bytes.as_deref()).unwrap_or_default()
         };
-        rows.write_record(columns.iter().map(cell).map(self.written))?;
-        rows.flush()?;
+        rows.write_record(columns.iter().enumerate().map(cell).map(self.written))?;
+        output.write_all(&rows.into_inner().map_err(csv::IntoInnerError::into_error)?)?;
         Ok(Ok(()))
     }
 

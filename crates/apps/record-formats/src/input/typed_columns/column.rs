@@ -8,10 +8,13 @@ use schemas::json::{Comments, Json};
 use terminal::log_output;
 
 use super::row::Content;
-use crate::input::spelling::{Number, Spelling, boolean, plain_integer};
+use crate::input::spelling::{Number, Spelling, boolean, is_plain_fraction, plain_integer};
 
 /// From 1973 to 2191. A present time in any other unit lies outside.
 const USUAL_SECONDS: Range<i64> = 100_000_000..7_000_000_000;
+
+/// A longer number may exceed a limit of JSON.
+const FRACTION_BYTES_MAX: usize = 100;
 
 /// The errors of its methods say why a cell can be read in two ways.
 #[derive(Clone, Debug, Default)]
@@ -81,6 +84,10 @@ impl Column {
         let Content::Text(text) = content else { return Ok(false) };
         let value = match plain_integer(text) {
             Some(number) => Some(Content::Integer(number)),
+            None if text.len() <= FRACTION_BYTES_MAX && is_plain_fraction(text, self.mark) => {
+                self.mark = Some('.');
+                Some(Content::Json(Json::Number(text.to_string())))
+            }
             None => self.spelled(text.trim())?,
         };
         Ok(value.map(|value| *content = value).is_some())

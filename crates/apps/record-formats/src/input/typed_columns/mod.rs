@@ -5,6 +5,7 @@
 
 mod column;
 mod row;
+mod titles;
 #[cfg(test)]
 mod typed_columns_test;
 
@@ -13,8 +14,9 @@ use std::collections::BTreeMap;
 use column::Column;
 use registry_client::{DataError, Encoder, JsonStyle, SchemaType};
 use row::{Cell, Content, Probe, Row};
+pub use titles::Titles;
 
-use super::spelling::{Spelling, field_names};
+use super::spelling::Spelling;
 
 /// Limits the attempts to encode one row.
 const ATTEMPTS_MAX: usize = 1000;
@@ -23,6 +25,9 @@ const ATTEMPTS_MAX: usize = 1000;
 #[derive(Clone, Debug, Default)]
 pub struct TypedColumns {
     spelling: Spelling,
+    titles: Titles,
+    /// The decimal marks that an earlier pass has found, by header.
+    marks: BTreeMap<String, char>,
     columns: Vec<Column>,
     /// The index in `columns`, by the name of the field.
     positions: BTreeMap<String, usize>,
@@ -53,15 +58,14 @@ impl TypedColumns {
     }
 
     /// With the decimal marks that an earlier pass has found.
-    pub(super) fn with_marks(mut self, marks: impl Iterator<Item = (String, Option<char>)>) -> Self {
-        let (columns, marks): (Vec<_>, Vec<_>) = marks.unzip();
-        for (field, mark) in
-            field_names(&Vec::from_iter(columns.iter().map(String::as_str))).iter().zip(marks)
-        {
-            let at = self.position(field);
-            self.columns[at].mark = mark;
-        }
-        self
+    pub(super) fn with_marks(self, marks: impl Iterator<Item = (String, Option<char>)>) -> Self {
+        Self { marks: marks.filter_map(|(header, mark)| Some((header, mark?))).collect(), ..self }
+    }
+
+    /// With the headers that the schema knows.
+    #[must_use]
+    pub fn with_titles(self, titles: Titles) -> Self {
+        Self { titles, ..self }
     }
 
     /// A cell that the schema refuses as a text is read as a number or as JSON instead; an empty cell as null, and then as missing.
@@ -88,11 +92,15 @@ impl TypedColumns {
     fn lay_out(&mut self, encoder: &Encoder, texts: &[(&str, &str)], style: JsonStyle) {
         let names = Vec::from_iter(texts.iter().map(|(name, _)| *name));
         let is_record = encoder.schema_type == SchemaType::Avro && encoder.codec().record_name().is_some();
-        let fields =
-            if is_record { field_names(&names) } else { names.iter().map(|it| (*it).to_owned()).collect() };
+        let fields = if is_record {
+            self.titles.fields(&names)
+        } else {
+            names.iter().map(|it| (*it).to_owned()).collect()
+        };
         self.layout.clear();
         for (name, field) in names.into_iter().zip(fields) {
             let column = self.position(&field);
+            self.columns[column].mark = self.columns[column].mark.or(self.marks.get(name).copied());
             self.columns[column].time =
                 encoder.codec().time_type(&field).filter(|_| style == JsonStyle::Plain);
             self.layout.push(Heading { name: name.to_owned(), field, column });
