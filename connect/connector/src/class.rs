@@ -92,6 +92,11 @@ pub trait Connector: Send + Sync {
         false
     }
 
+    /// The number of records that a sink writes at once, which raises the default of its consumer's `max.poll.records`.
+    fn batch_records(&self) -> Option<usize> {
+        None
+    }
+
     /// Whether a source sets [`crate::Commit::Boundary`], as `transaction.boundary=connector` demands.
     fn marks_boundaries(&self) -> bool {
         false

@@ -98,12 +98,15 @@ impl ClientSettings {
             ProducerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
 
         let group = format!("connect-{name}");
-        let defaults = [
+        let batch_records =
+            connector.and_then(Connector::batch_records).map(|count| count.max(500).to_string());
+        let mut defaults = vec![
             ("group.id", &*group),
             ("isolation.level", "read_committed"),
             ("enable.auto.commit", "false"),
             ("allow.auto.create.topics", "false"),
         ];
+        defaults.extend(batch_records.as_deref().map(|count| ("max.poll.records", count)));
         let (prefix, mut keys) = self.layered(ClientKind::Consumer, name, config, &defaults)?;
         let may_skip_expired = keys.contains_key("auto.offset.reset");
         keys.entry("auto.offset.reset".into()).or_insert_with(|| "earliest".into());

@@ -9,6 +9,8 @@ pub(super) enum Coercion {
     None,
     /// The string `007` becomes 7.
     Number,
+    /// PostgreSQL reads a bare number as seconds, or as the digits of a time, whatever its unit was.
+    Clock,
     /// MySQL makes 2005 of 5.
     Year,
     /// A `varchar` cuts spaces beyond this number of characters.
@@ -39,6 +41,9 @@ impl Coercion {
                     name.is_empty() || ["char", "clob", "text", "blob"].iter().any(|it| name.contains(it));
                 if keeps { Self::None } else { Self::Number }
             }
+            (Dialect::Postgres, ..) if matches!(word.split(' ').next(), Some("interval" | "time")) => {
+                Self::Clock
+            }
             (_, "varchar" | "character varying", Ok(length)) => Self::Length(length),
             (Dialect::MySql, "tinytext", _) => Self::Length(255),
             (Dialect::MySql, "char", _) => Self::Padded,
@@ -60,6 +65,7 @@ impl Coercion {
             (Self::None, _) | (_, Value::Null) => false,
             (Self::Array(own), Value::Array(items)) => items.iter().any(|item| own.changes(item, literal)),
             (Self::Number, Value::String(text)) => is_code(text),
+            (Self::Clock, _) => value.as_str().is_none() && literal.parse().is_ok_and(f64::is_finite),
             (Self::Year, _) => {
                 literal.parse().is_ok_and(|year: f64| year > 0.0 && year < 100.0 || year.fract() != 0.0)
             }
@@ -91,12 +97,29 @@ fn is_code(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use connect_model::Type;
+    use connect_model::{Schema, Type};
 
     use super::*;
     use crate::sink::literal::literal;
     use crate::times::Zone;
     use crate::url::Url;
+
+    #[test]
+    fn a_number_without_a_unit_is_no_interval_or_time() {
+        let url = Url::parse("jdbc:postgresql://db", Default::default(), Zone::UTC).unwrap();
+        for column in ["interval", "interval day to second(3)", "time(6) without time zone"] {
+            let changes = |name: &str| {
+                let (schema, value) = (Schema::from(Type::Int64).named(name), Value::Int64(123_456));
+                let text = literal(&schema, &value, &Slot::of(column, url.dialect), &url).unwrap();
+                Coercion::of(column, url.dialect).changes(&value, text.text())
+            };
+            assert_eq!(
+                [changes("Plain"), changes("io.debezium.time.MicroDuration")],
+                [true, false],
+                "{column}"
+            );
+        }
+    }
 
     #[test]
     fn a_value_that_would_not_read_back_the_same_is_noticed() {

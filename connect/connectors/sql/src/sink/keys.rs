@@ -18,7 +18,8 @@ const ROUNDING: Key = Rounding::key(
     "The values that a column may round, with a warning: `approximate` are floats and times. Others are bad records.",
 );
 const RETRIES: &str = "For how many of these pauses a row waits if a foreign key rejects it. A task waits for its database without end.";
-const BATCH: Key = Key::int("batch.size", "The most records in a transaction.").range(0, 1_000_000);
+const BATCH: Key =
+    Key::int("batch.size", "The most records in a transaction.").default("3000").range(0, 1_000_000);
 const KEY_MODE: &str = "Where the primary key comes from.";
 const KEY_MODES: &[&str] = &["none", "kafka", "record_key", "record_value", "record_header"];
 const KEY_FIELDS: &str = "The fields of the primary key; by default all. For `kafka`, and for a key that is not a struct, the names of the columns.";
@@ -39,7 +40,7 @@ macro_rules! sink_keys {
             Key::boolean("auto.evolve", "Whether missing columns are added.").default("false"),
             OFFSETS,
             ROUNDING,
-            BATCH.default("3000"),
+            BATCH,
             $($key,)*
             Key::long("retry.backoff.ms", BACKOFF).range(0, 3_600_000),
             Key::int("max.retries", RETRIES).default("10").range(0, i32::MAX as i64),
@@ -110,7 +111,7 @@ pub(super) const DEBEZIUM: &[Key] = &[
     Key::string("database.time_zone", "The former name of that key."),
     OFFSETS,
     ROUNDING,
-    BATCH.default("500"),
+    BATCH,
     Key::long("flush.retry.delay.ms", BACKOFF).range(0, 3_600_000),
     Key::int("flush.max.retries", RETRIES).default("5").range(0, i32::MAX as i64),
     Key::boolean("connection.restart.on.errors", ENDLESS).refused_unless(&["false", "true"]),

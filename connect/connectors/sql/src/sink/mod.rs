@@ -101,6 +101,10 @@ impl Connector for SqlSink {
         })
     }
 
+    fn batch_records(&self) -> Option<usize> {
+        Some(self.0.batch_records)
+    }
+
     fn first_retry_delay(&self) -> Option<Duration> {
         self.0.retry_delay_ms.map(Duration::from_millis)
     }
