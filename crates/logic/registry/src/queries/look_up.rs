@@ -185,13 +185,9 @@ impl<'a> Search<'a> {
                 && self.comparable_text(content, work) == *comparable
         };
         let by_parsing = || {
-            // Filling the cache must not use up the budget of the search.
-            let filling = Work::default();
-            let found = self.may_have_equivalent(&wanted, &filling).then(|| {
+            work.filling(|filling| self.may_have_equivalent(&wanted, filling)).then(|| {
                 newest(&Vec::from_iter(registry.table.of(subject, Deleted::Included)), &is_equivalent)
-            });
-            work.add(filling.steps());
-            found.flatten()
+            })?
         };
         Ok(by_text(&wanted).or_else(|| verbatim.filter(|it| is_equivalent(it))).or_else(by_parsing))
     }

@@ -5,18 +5,31 @@ use std::cell::Cell;
 
 /// The steps so far. A step is a parsed byte, or a step of a comparison.
 #[derive(Default)]
-pub(crate) struct Work(Cell<usize>);
+pub(crate) struct Work {
+    steps: Cell<usize>,
+    /// The steps that filled a cache. They have their own budget, so that a result does not depend on what was cached.
+    filling_steps: Cell<usize>,
+}
 
 impl Work {
     pub fn add(&self, steps: usize) {
-        self.0.set(self.0.get().saturating_add(steps));
+        self.steps.update(|before| before.saturating_add(steps));
     }
 
+    /// Lets `fill` count its steps in the budget for caches.
+    pub fn filling<T>(&self, fill: impl FnOnce(&Self) -> T) -> T {
+        let work = Self { steps: self.filling_steps.clone(), ..Self::default() };
+        let filled = fill(&work);
+        self.filling_steps.set(work.steps.get());
+        filled
+    }
+
+    #[cfg(test)]
     pub fn steps(&self) -> usize {
-        self.0.get()
+        self.steps.get() + self.filling_steps.get()
     }
 
     pub fn exceeds(&self, steps_max: usize) -> bool {
-        self.0.get() > steps_max
+        self.steps.get() > steps_max
     }
 }
