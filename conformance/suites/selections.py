@@ -68,6 +68,7 @@ SUITES = [
     "registry_moves",
     "registry_secured",
     "services_secured",
+    "control",
     "languages",
     "released",
     "released_data",
@@ -199,6 +200,7 @@ CI = [
     "kcat",
     "full_disk",
     "chart",
+    "control",
 ]
 CI_CLIENTS = ["java", "confluent-kafka"]
 CI_SCENARIOS = ["codecs and acks", "record fields", "the end", "seeks", "administration", "refusals", "commit and resume"]

@@ -1,6 +1,7 @@
 //! The message that a node prints when it is ready.
 
 use std::fmt;
+use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -54,6 +55,17 @@ impl Announcement {
         line.finish()
     }
 
+    /// The address of each part that runs, by its name in `--print-addresses`.
+    pub(crate) fn addresses(&self) -> Vec<(&'static str, String)> {
+        let mut addresses = vec![("bootstrap_servers", self.bootstrap.clone())];
+        addresses
+            .extend(self.monitoring.iter().map(|address| ("metrics", format!("http://{address}/metrics"))));
+        addresses.extend(self.console.iter().map(|link| ("console", link.clone())));
+        // In place of its URL, a part that has not started has a sentence.
+        addresses.extend(self.services.iter().filter(|(_, url)| !url.contains(' ')).cloned());
+        addresses
+    }
+
     fn title(&self) -> String {
         format!("milena {} is ready in {} ms", env!("CARGO_PKG_VERSION"), self.time_to_ready.as_millis())
     }
@@ -61,6 +73,11 @@ impl Announcement {
     fn directories(&self) -> Vec<String> {
         self.log_dirs.iter().map(|dir| dir.display().to_string()).collect()
     }
+}
+
+/// Prints one JSON object, which is the only line on standard output.
+pub(crate) fn print_addresses(addresses: Vec<(&'static str, String)>) -> std::io::Result<()> {
+    writeln!(std::io::stdout(), "{}", serde_json::Value::from_iter(addresses))
 }
 
 impl fmt::Display for Announcement {

@@ -10,6 +10,7 @@ mod announcement;
 pub mod command_line;
 mod completions;
 mod console;
+mod controlled;
 mod demo;
 mod doctor;
 mod ephemeral;
@@ -56,6 +57,7 @@ pub fn run() -> ExitCode {
     if let Some(ended) = kcat::run_if_named().or_else(kafka::run_if_named) {
         return ended;
     }
+    demo::end_with_demo();
     // A shell that requests completions gets its answer here, and the process ends.
     CompleteEnv::with_factory(CommandLine::command).complete();
     let done = match help::is_asked_for() {

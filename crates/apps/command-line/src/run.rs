@@ -15,7 +15,7 @@ use terminal::parent::Parent;
 use terminal::stop_signals::StopSignals;
 use tokio::time::Instant;
 
-use crate::announcement::Announcement;
+use crate::announcement::{Announcement, print_addresses};
 use crate::console::NodeConsole;
 use crate::http::NodeServices;
 use crate::settings::NodeOptions;
@@ -104,6 +104,11 @@ pub(crate) async fn run(
     let supervisor = supervisor();
     supervisor.ready(callers, &bootstrap);
     log_output::print(announcement.line(format));
+    if options.prints_addresses
+        && let Err(error) = print_addresses(announcement.addresses())
+    {
+        tracing::warn!(%error, "the addresses cannot be printed");
+    }
     options.on_ready.inspect(|on_ready| on_ready(&bootstrap));
     if let Ok(message) = std::env::var(READY_MESSAGE) {
         log_output::print(message);

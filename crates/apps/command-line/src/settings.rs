@@ -41,6 +41,8 @@ pub struct NodeOptions {
     pub ephemeral: Option<tempfile::TempDir>,
     /// Whether the node stops when the process that started it ends.
     pub ends_with_parent: bool,
+    /// See [`StartArguments::print_addresses`].
+    pub prints_addresses: bool,
     /// See [`StartArguments::on_ready`].
     pub on_ready: Option<fn(&str)>,
 }
@@ -97,7 +99,8 @@ pub fn resolve(
     };
     let warnings = warnings.into_iter().filter_map(written_by).collect();
     let (ready_file, ends_with_parent) = (arguments.ready_file.clone(), arguments.end_with_parent);
-    let options = NodeOptions { ready_file, ephemeral, ends_with_parent, on_ready: arguments.on_ready };
+    let (prints_addresses, on_ready) = (arguments.print_addresses, arguments.on_ready);
+    let options = NodeOptions { ready_file, ephemeral, ends_with_parent, prints_addresses, on_ready };
     Ok(NodeSettings { config, options, warnings })
 }
 

@@ -20,7 +20,7 @@ use crate::console::NodeConsole;
 use crate::http::NodeServices;
 use crate::settings::{self, NodeSettings, SettingsError};
 use crate::start_arguments::StartArguments;
-use crate::{join, open_listeners, open_secrets, ready_file, run};
+use crate::{controlled, join, open_listeners, open_secrets, ready_file, run};
 
 /// How long a node that did not get its id may take to let go of its directory.
 const RELEASE: Duration = Duration::from_secs(10);
@@ -54,6 +54,9 @@ fn start_in(format: LogFormat, arguments: &StartArguments) -> Result<(), Failure
         &LogArguments { log_format: Some(format), ..arguments.log.clone() },
         "info",
     )?);
+    if arguments.control {
+        return controlled::serve(arguments);
+    }
     let Some(address) = &arguments.join else {
         return serve(format, arguments, log, TakenId::Await, &mut None)?.map_err(|it| failure(&it));
     };
@@ -126,7 +129,7 @@ fn running_node(config: &NodeConfig) -> Option<Failure> {
     Some(failure(&DataDirectoryError::Locked(locked.clone()).into()))
 }
 
-fn failure(error: &NodeError) -> Failure {
+pub(crate) fn failure(error: &NodeError) -> Failure {
     Failure::runtime(error.code(), with_help(error.code(), error, &error.help()))
 }
 

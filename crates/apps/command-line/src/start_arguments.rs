@@ -7,6 +7,10 @@ use config::{ConsoleListener, KeyFamily};
 use operations::completion;
 use terminal::logging::LogArguments;
 
+/// The options that exclude `--control`. Each option that needs it excludes them, too: clap drops a requirement that conflicts with a
+/// given option.
+const NOT_CONTROLLED: [&str; 5] = ["config", "data_dir", "join", "all", "console"];
+
 /// Options of `milena start`.
 #[derive(Args, Clone, Debug, Default)]
 pub struct StartArguments {
@@ -33,7 +37,7 @@ pub struct StartArguments {
     #[arg(long, value_name = "ID", requires = "join", help_heading = "Cluster")]
     pub replace: Option<i32>,
 
-    /// Listen for clients on this port; 0 chooses a free one.
+    /// Listen for clients on this port; 0 chooses a free one, also for each service.
     ///
     /// The same port is advertised to clients, unless advertised.listeners and listeners have different ports.
     #[arg(long, help_heading = "Node")]
@@ -53,7 +57,7 @@ pub struct StartArguments {
 
     /// Start all services: the console, the schema registry, the HTTP API, a Connect worker and a JMS server [default: MILENA_ALL].
     ///
-    /// The worker is a child process, which is restarted if it dies. With --port 0, all services get free ports. If
+    /// The worker is a child process, which is restarted if it dies. If
     /// --config is NAME.properties, the services read their files from the directory NAME.services.
     #[arg(long, help_heading = "Node")]
     pub all: bool,
@@ -70,9 +74,28 @@ pub struct StartArguments {
     #[arg(long, help_heading = "Node")]
     pub rest: bool,
 
-    /// Stop when the process that started the node exits for any reason; for tests.
-    #[arg(long, help_heading = "Node")]
+    /// Print all addresses as one line of JSON on standard output when the node is ready.
+    #[arg(long, help_heading = "Tests")]
+    pub print_addresses: bool,
+
+    /// Stop when the process that started the node exits for any reason.
+    #[arg(long, help_heading = "Tests")]
     pub end_with_parent: bool,
+
+    /// With --ephemeral: keep all data in memory, and serve an API that injects failures and resets the cluster.
+    ///
+    /// All ports are free ones, unless --port sets those of the nodes. The addresses and the token of the API are
+    /// printed as with --print-addresses. Only --override sets properties.
+    #[arg(long, requires = "ephemeral", conflicts_with_all = NOT_CONTROLLED, help_heading = "Tests")]
+    pub control: bool,
+
+    /// With --control: the number of nodes [default: 1].
+    #[arg(long, value_name = "COUNT", requires = "control", conflicts_with_all = NOT_CONTROLLED, value_parser = clap::value_parser!(u8).range(1..=32), help_heading = "Tests")]
+    pub nodes: Option<u8>,
+
+    /// With --control and one node: stop the node's clock until the API advances it.
+    #[arg(long, requires = "control", conflicts_with_all = NOT_CONTROLLED, help_heading = "Tests")]
+    pub virtual_clock: bool,
 
     /// Gets the address for clients when the node is ready. It must not block.
     #[arg(skip)]
@@ -84,8 +107,8 @@ pub struct StartArguments {
 }
 
 impl StartArguments {
-    /// With `--all --port 0`, the listener of a part whose settings name none.
+    /// With `--port 0`, the listener of a part whose settings name none.
     pub(crate) fn free_listener(&self) -> Option<ConsoleListener> {
-        (self.all && self.port == Some(0)).then(|| crate::http::sockets::loopback(0))
+        (self.port == Some(0)).then(|| crate::http::sockets::loopback(0))
     }
 }

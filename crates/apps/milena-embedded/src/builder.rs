@@ -8,6 +8,7 @@ use net::client::Connector;
 use node::{Descriptors, Environment};
 
 use crate::host::{self, Plan};
+use crate::script::Rules;
 use crate::{ClusterBuilder, EphemeralDisk, Milena, StartError};
 
 /// The apparent path of a data directory in memory.
@@ -24,6 +25,9 @@ pub struct Builder {
     time: Time,
     /// The cluster of new data; `None`: a new one.
     cluster_id: Option<String>,
+    first_producer_id: i64,
+    /// The rules that the nodes of a cluster share.
+    cluster_rules: Rules,
 }
 
 #[derive(Clone, Debug)]
@@ -54,6 +58,8 @@ impl Default for Builder {
             seed: None,
             time: Time::Real,
             cluster_id: None,
+            first_producer_id: 0,
+            cluster_rules: Rules::default(),
         }
     }
 }
@@ -157,10 +163,14 @@ impl Builder {
         host::on_this_runtime(self.plan()?).await
     }
 
-    /// Sets the cluster of new data.
-    pub(crate) fn of_cluster(mut self, cluster_id: Option<String>) -> Self {
-        self.cluster_id = cluster_id;
-        self
+    /// Sets the cluster and the first producer id of new data, and the rules of the cluster.
+    pub(crate) fn of_cluster(
+        self,
+        cluster_id: Option<String>,
+        first_producer_id: i64,
+        cluster_rules: Rules,
+    ) -> Self {
+        Self { cluster_id, first_producer_id, cluster_rules, ..self }
     }
 
     pub(crate) fn data(&self) -> &Data {
@@ -214,7 +224,7 @@ impl Builder {
             connector: Connector::Tcp,
             remote_store: None,
         };
-        Ok(Plan { config: self.config()?, environment, virtual_epoch_ms })
+        Ok(Plan { config: self.config()?, environment, virtual_epoch_ms, cluster_rules: self.cluster_rules })
     }
 
     fn config(&self) -> Result<NodeConfig, StartError> {
@@ -261,6 +271,7 @@ impl Builder {
             None if !has_listeners => config.set_client_port(0),
             None => {}
         }
+        config.first_producer_id = self.first_producer_id;
         if let Some(id) = &self.cluster_id {
             config.cluster_id = Some(id.clone());
         }

@@ -104,7 +104,7 @@ impl ClusterBuilder {
     }
 
     fn specs(self) -> Result<Vec<NodeSpec>, ClusterError> {
-        if self.base.has_virtual_time() {
+        if self.base.has_virtual_time() && self.count > 1 {
             return Err(ClusterError::VirtualTime);
         }
         let count = i32::try_from(self.count).ok().filter(|count| *count > 0);

@@ -26,6 +26,7 @@ pub(crate) struct Plan {
     pub(crate) environment: Environment,
     /// The start of the wall clock of a node with virtual time, in milliseconds since 1970.
     pub(crate) virtual_epoch_ms: Option<i64>,
+    pub(crate) cluster_rules: Rules,
 }
 
 /// How a node ends on request.
@@ -132,7 +133,7 @@ async fn live(
     ready: impl FnOnce(Result<Running, StartError>),
     mut stopped: oneshot::Receiver<Ending>,
 ) -> Result<(), NodeError> {
-    let Plan { config, mut environment, virtual_epoch_ms } = plan;
+    let Plan { config, mut environment, virtual_epoch_ms, cluster_rules } = plan;
     if let Some(epoch_ms) = virtual_epoch_ms {
         environment.clock = Clock::following(epoch_ms);
     }
@@ -146,7 +147,7 @@ async fn live(
     };
     let rules = Rules::default();
     let script = rules.clone();
-    let scripted = move |handlers| ScriptedService::new(handlers, script);
+    let scripted = move |handlers| ScriptedService::new(handlers, script, cluster_rules);
     let lived = match ServedNode::start_with(config, environment, Box::new(Silent), scripted).await {
         Err(error) => {
             ready(Err(error.into()));

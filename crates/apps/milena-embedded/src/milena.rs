@@ -1,6 +1,5 @@
 //! The handle of a node.
 
-use std::collections::BTreeSet;
 use std::thread;
 use std::time::Duration;
 
@@ -124,15 +123,7 @@ impl Milena {
     /// the next epoch: their requests with the old epoch, to any topic, are answered with INVALID_PRODUCER_EPOCH.
     /// Returns their number.
     pub fn fence_producers(&self, topic: &str) -> usize {
-        let partitions = self.running.handlers.broker.partitions().all();
-        let of_topic = partitions.into_iter().filter(|it| *it.name().topic == *topic);
-        let producers = of_topic.flat_map(|partition| partition.log().producers());
-        let mut fenced = BTreeSet::new();
-        for producer in producers {
-            self.running.rules.fences.raise(producer.producer_id, producer.producer_epoch);
-            fenced.insert(producer.producer_id);
-        }
-        fenced.len()
+        self.running.rules.fences.raise_for([self.running.handlers.broker.as_ref()], topic)
     }
 
     /// Makes the members of a group of consumers, of either protocol, revoke their partitions and receive them again:
@@ -173,6 +164,11 @@ impl Milena {
             // It may have ended by itself.
             let _ = stop.send(Ending::Crash);
         }
+    }
+
+    /// Whether it has stopped by itself, as it does when it cannot write its metadata.
+    pub(crate) fn has_failed(&self) -> bool {
+        matches!(&self.home, Some(Home::Thread(thread)) if thread.is_finished())
     }
 
     pub(crate) fn running(&self) -> &Running {

@@ -38,6 +38,8 @@ pub struct NodeConfig {
     /// The cluster that the data directories belong to, and fresh ones are formatted for; `None`: whichever they name.
     /// `milena.cluster.id`, or `CLUSTER_ID` of the environment.
     pub cluster_id: Option<String>,
+    /// The first producer id of a new cluster. No key sets this: an embedded cluster continues with other ids after a reset.
+    pub first_producer_id: i64,
     /// `process.roles`.
     pub roles: Roles,
     /// `broker.rack`.
@@ -346,6 +348,7 @@ impl NodeConfig {
         let config = Self {
             node_id,
             cluster_id: cluster_id(&values)?,
+            first_producer_id: 0,
             roles,
             rack: values.text("broker.rack"),
             listeners: listeners.listeners,

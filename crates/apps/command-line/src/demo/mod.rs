@@ -23,6 +23,9 @@ const ROUND: usize = 50;
 /// About a day. Then the flights end, so that a forgotten demo fills no disk.
 const FLIGHTS_MAX: usize = 800_000;
 
+/// Set for the commands that the demo runs.
+const IN_DEMO: &str = "MILENA_IN_DEMO";
+
 /// No word of a command has a space.
 const OF_NODE: [&str; 3] = [
     "topic create flights --partitions 3",
@@ -73,7 +76,19 @@ pub(crate) fn demo(arguments: &DemoArguments) -> Result<(), Failure> {
     })
 }
 
-/// The thread is not joined: it ends with the process, and its commands end with their input.
+/// Ends a command of the demo when the demo ends. A producer would otherwise retry, and write to the next node at that address.
+pub(crate) fn end_with_demo() {
+    if std::env::var_os(IN_DEMO).is_some() {
+        let demo = ::io::process::Parent::of_this_process();
+        std::thread::spawn(move || {
+            demo.iter().for_each(::io::process::Parent::wait);
+            #[expect(clippy::disallowed_methods, reason = "the main thread would go on retrying")]
+            std::process::exit(1);
+        });
+    }
+}
+
+/// The thread is not joined: it ends with the process.
 fn begin(bootstrap: &str) {
     let bootstrap = bootstrap.to_owned();
     let run = move || {
@@ -91,6 +106,7 @@ fn fly(bootstrap: &str) -> io::Result<()> {
         command
             .args(line.split(' '))
             .args(["-b", bootstrap])
+            .env(IN_DEMO, "true")
             .env_remove("MILENA_REGISTRY")
             .env_remove("MILENA_CONNECT");
         // Ctrl-C is for the node.

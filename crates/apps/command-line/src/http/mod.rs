@@ -7,6 +7,7 @@
 //! | `file`, `trust` | the properties file of a service, and its trust stores |
 //! | `service` | a service from its settings to its end |
 //! | `of_node`, `alone` | the services of `milena start`, and a service as a command |
+//! | `restartable` | the services of a cluster for tests |
 //! | `registry`, `rest` | the schema registry, and the HTTP API |
 
 pub(crate) mod alone;
@@ -15,6 +16,7 @@ mod kind;
 mod of_node;
 pub(crate) mod registry;
 pub(crate) mod rest;
+mod restartable;
 mod service;
 pub(crate) mod sockets;
 mod trust;
@@ -22,6 +24,7 @@ pub(crate) mod way_in;
 
 pub(crate) use self::alone::serve_alone;
 pub(crate) use self::of_node::NodeServices;
+pub(crate) use self::restartable::RestartableServices;
 
 /// The services of a node, in the order of their start. A service may use those before it.
 static KINDS: &[&kind::Kind] = &[&registry::KIND, &rest::KIND];

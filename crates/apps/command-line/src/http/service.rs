@@ -82,6 +82,11 @@ impl Prepared {
         Ok(Self { kind, file, bound_host, sockets, http, start })
     }
 
+    /// The service on these sockets instead of its own.
+    pub(super) fn with_sockets(self, sockets: Vec<TcpListener>) -> Self {
+        Self { sockets, ..self }
+    }
+
     /// The brokers of the service's file, separated by commas.
     pub(super) fn servers(&self) -> String {
         self.file.servers.join(",")
@@ -194,6 +199,13 @@ impl Running {
             "node-failed",
             with_help("node-failed", &reason, "see what the log says with --log-level debug"),
         )
+    }
+
+    /// Ends the service at once, and blocks until its threads have ended.
+    pub(super) fn abort(mut self) {
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_timeout(self.stop_time);
+        }
     }
 
     /// Lets the running requests finish.

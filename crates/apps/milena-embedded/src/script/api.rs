@@ -23,6 +23,24 @@ pub enum Api {
 }
 
 impl Api {
+    /// Every API for which there can be rules.
+    pub const ALL: [Self; 14] = [
+        Self::Produce,
+        Self::Fetch,
+        Self::ListOffsets,
+        Self::Metadata,
+        Self::OffsetCommit,
+        Self::OffsetFetch,
+        Self::FindCoordinator,
+        Self::JoinGroup,
+        Self::SyncGroup,
+        Self::Heartbeat,
+        Self::LeaveGroup,
+        Self::InitProducerId,
+        Self::CreateTopics,
+        Self::DeleteTopics,
+    ];
+
     /// Its API key in a request's header.
     pub fn key(self) -> i16 {
         match self {

@@ -1,8 +1,9 @@
 //! Producers whose epoch is too old, as if another instance of each had taken over.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use broker::Broker;
 use protocol::messages::produce_request::ProduceRequest;
 use record::{AnyBatch, Batches};
 use types::{Mutex, ProducerEpoch, ProducerId};
@@ -14,11 +15,18 @@ pub(crate) struct Fences {
 }
 
 impl Fences {
-    /// Refuses this producer up to this epoch.
-    pub(crate) fn raise(&self, producer: ProducerId, epoch: ProducerEpoch) {
-        let mut last = self.last.lock();
-        let fence = last.entry(producer).or_insert(epoch);
-        *fence = epoch.max(*fence);
+    /// Refuses the producers that these brokers know of a topic, up to their present epochs. Returns their number.
+    pub(crate) fn raise_for<'a>(&self, brokers: impl IntoIterator<Item = &'a Broker>, topic: &str) -> usize {
+        let partitions = brokers.into_iter().flat_map(|broker| broker.partitions().all());
+        let mut fenced = BTreeSet::new();
+        for producer in partitions.filter(|it| *it.name().topic == *topic).flat_map(|it| it.log().producers())
+        {
+            let mut last = self.last.lock();
+            let fence = last.entry(producer.producer_id).or_insert(producer.producer_epoch);
+            *fence = producer.producer_epoch.max(*fence);
+            fenced.insert(producer.producer_id);
+        }
+        fenced.len()
     }
 
     pub(super) fn are_none(&self) -> bool {

@@ -146,6 +146,11 @@ pub struct Held {
 }
 
 impl Held {
+    /// The rule that delays the responses.
+    pub fn rule(&self) -> &Scripted {
+        &self.scripted
+    }
+
     /// Waits until there is a delayed response.
     pub async fn struck(&self) {
         self.scripted.struck().await;

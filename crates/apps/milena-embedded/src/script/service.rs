@@ -2,6 +2,7 @@
 
 use handlers::{Handlers, exchange};
 use net::{Answer, CloseReason, Request, Response, Service};
+use protocol::frame::RequestHeader;
 use tokio::sync::watch;
 use types::ErrorCode;
 
@@ -12,17 +13,19 @@ use super::rule::{Action, Rules};
 pub(crate) struct ScriptedService {
     handlers: Handlers,
     rules: Rules,
+    cluster_rules: Rules,
 }
 
 impl ScriptedService {
-    pub(crate) fn new(handlers: Handlers, rules: Rules) -> Self {
-        Self { handlers, rules }
+    pub(crate) fn new(handlers: Handlers, rules: Rules, cluster_rules: Rules) -> Self {
+        Self { handlers, rules, cluster_rules }
     }
 
     fn is_fenced(&self, request: &Request) -> bool {
         request.header.api_key == protocol::api::PRODUCE
-            && !self.rules.fences.are_none()
-            && exchange::decode(request).is_ok_and(|produce| self.rules.fences.refuse(&produce))
+            && [&self.rules, &self.cluster_rules].into_iter().any(|Rules { fences, .. }| {
+                !fences.are_none() && exchange::decode(request).is_ok_and(|produce| fences.refuse(&produce))
+            })
     }
 }
 
@@ -41,7 +44,9 @@ impl Service for ScriptedService {
 
     #[io::boxed]
     async fn call(&self, request: Request) -> Answer {
-        let act = match self.rules.strike(&request.header) {
+        let header = &request.header;
+        let of_cluster = || self.cluster_rules.strike(header);
+        let act = match self.rules.strike(header).or_else(|| (!is_internal(header)).then(of_cluster)?) {
             None if self.is_fenced(&request) => Some(Action::Answer(ErrorCode::InvalidProducerEpoch)),
             act => act,
         };
@@ -62,6 +67,14 @@ impl Service for ScriptedService {
             },
         }
     }
+}
+
+/// Whether a request comes from another node, or from a service that runs with the cluster.
+fn is_internal(header: &RequestHeader) -> bool {
+    let id = header.client_id.as_deref().unwrap_or_default();
+    let is_of_node =
+        id.strip_prefix("broker-").is_some_and(|rest| rest.starts_with(|first: char| first.is_ascii_digit()));
+    is_of_node || id == "milena-control" || id.starts_with("milena-registry")
 }
 
 fn lost() -> CloseReason {

@@ -43,12 +43,16 @@ const NOT_RUN: &[&str] = &[
     "dpkg",
     "export",
     "git",
+    "go",
     "journalctl",
     "kadmin",
     "kafka-acls.sh",
     "kafka-features.sh",
     "kcat",
+    "mvn",
+    "npm",
     "openssl",
+    "pip",
     "sha256sum",
     "sudo",
     "systemctl",
@@ -91,7 +95,7 @@ fn every_block_says_what_it_is() {
             "sh not-run" => {
                 let called = fence.commands().map(|command| called(command).to_owned());
                 // On several machines, or in several terminals; or at a listener that the page has made before.
-                let of_cluster = [" --join ", "CLUSTER_ID=", " --initial-controllers "];
+                let of_cluster = [" --join ", "CLUSTER_ID=", " --initial-controllers ", " --end-with-parent"];
                 let is_cluster = of_cluster.iter().any(|word| fence.text.contains(word))
                     // The suite `quickstart` runs the two commands of its first lines.
                     || fence.page == "README.md"

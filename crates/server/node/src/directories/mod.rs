@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 use config::NodeConfig;
 use io::Disk;
 use io::disk::is_no_descriptor;
+use protocol::records::producer_ids_record::ProducerIdsRecord;
 use quorum::format::{Bootstrap, FormatError, FormatOptions, NewQuorum, format_if_fresh};
 use quorum::{Endpoint, Endpoints};
 use storage::log_dirs::{DataDirectory, DataDirectoryError, SurveyedDirectory};
@@ -84,7 +85,13 @@ pub(super) fn prepare(config: &NodeConfig, environment: &Environment) -> Result<
         return Err(unusable.remove(0).1.into());
     }
     if is_new {
-        let records = controller_node::default_records();
+        let mut records = controller_node::default_records();
+        if let next_producer_id @ 1.. = config.first_producer_id {
+            records.push(
+                ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id, ..Default::default() }
+                    .into(),
+            );
+        }
         let (quorum, bootstrap) = if config.roles.is_broker_only() {
             (NewQuorum::Static, Bootstrap::None)
         } else if has_others || !config.quorum_voters.is_empty() {
