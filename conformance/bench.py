@@ -125,6 +125,8 @@ bus-rules         a worker's CPU time and the bytes that it reads for a routed e
 bus-delivery      the time from publishing to a webhook, at 1,000 events a second
 bus-isolation     the same for 99 webhooks, while another is well, down or slow
 bus-idle          memory and CPU for 1,000 idle webhooks
+test-clusters     the time until one node and three nodes of the Python package are ready, and that of a reset; ten Spring Boot
+            test classes beside @EmbeddedKafka, in a table of its own (harness/costs/fixture_costs.py)
 interfaces  CPU time of the commands, the HTTP APIs, the console and connectors with and without a schema, for 10,000 rows of
             real data (--size N) and for ten times as many, beside DuckDB and PostgreSQL's COPY; and of jobs that could grow
             faster than their size. The cheapest of three rounds (--rounds N), in a table of its own
@@ -153,6 +155,7 @@ from harness.costs import (
     console_costs,
     crowded_partition,
     failovers,
+    fixture_costs,
     group_load,
     http_costs,
     many_partitions,
@@ -207,6 +210,7 @@ MEASUREMENTS = [
         "connect",
         "streams",
         "bus",
+        "test-clusters",
         "interfaces",
         "avro-java",
     ),
@@ -723,6 +727,10 @@ def main():
         if measurement == "diskless":
             if "milena" in names:
                 diskless(options.megabytes)
+            continue
+        if measurement == "test-clusters":
+            if "milena" in names:
+                fixture_costs.report(options.rounds)
             continue
         if measurement == "registry":
             registry(names, options.schemas)

@@ -21,7 +21,7 @@ jobs:
     container: rust:1.100-bookworm
     timeout-minutes: 150
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends busybox-static musl-tools
+      - run: apt-get update && apt-get install --yes --no-install-recommends busybox-static mold musl-tools
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
@@ -31,7 +31,7 @@ jobs:
       - run: |
           # The files belong to the user of the runner, which is not that of the container.
           git config --global --add safe.directory "$PWD"
-          cargo xtask dist --architecture ${{ matrix.architecture }} --out dist
+          cargo xtask dist --architecture ${{ matrix.architecture }} --out dist --no-test-packages
       - name: the worker runs on this processor
         run: dist/milena-connect --version
       - uses: actions/upload-artifact@v7
@@ -43,6 +43,28 @@ jobs:
             dist/*.tar.gz
             dist/*.cdx.json
             dist/SHA256SUMS
+          if-no-files-found: error
+
+  # The container of the build has only Rust.
+  test-packages:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/languages
+      - uses: actions/download-artifact@v8
+      - run: |
+          for architecture in amd64 arm64; do
+            tar --extract --strip-components=1 --directory=$architecture --file $architecture/milena-*.tar.gz
+            cargo xtask test-packages --architecture $architecture --binary $architecture/milena --out test-packages
+          done
+      - uses: actions/upload-artifact@v7
+        with:
+          name: test-packages
+          path: test-packages
           if-no-files-found: error
 
   test:
@@ -77,7 +99,7 @@ jobs:
       - run: cargo test --workspace --locked --no-fail-fast
 
   publish:
-    needs: test
+    needs: [test, test-packages]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -111,8 +133,8 @@ jobs:
           helm push "milena-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
       - name: archives and packages
         run: |
-          cat amd64/SHA256SUMS arm64/SHA256SUMS <(sha256sum milena-*.tgz) >SHA256SUMS
+          cat amd64/SHA256SUMS arm64/SHA256SUMS <(sha256sum milena-*.tgz) <(cd test-packages && sha256sum -- *) >SHA256SUMS
           pages=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "Milena ${GITHUB_REF_NAME#v}" \
             --notes "[Changes]($pages/CHANGELOG.md) · [Installation]($pages/docs/install.md)" \
-            SHA256SUMS milena-*.tgz ./*/*.tar.gz ./*/*.deb ./*/*.cdx.json
+            SHA256SUMS milena-*.tgz {amd64,arm64}/*.{tar.gz,deb,cdx.json} test-packages/*

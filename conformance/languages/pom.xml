@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Runs the test in Java of docs/testing.md. -->
+<!-- Runs the Java tests of docs/testing.md. The suite sets milena.version and milena.platform. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>milena.conformance</groupId>
@@ -20,6 +20,37 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>6.1.3</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>milena</groupId>
+      <artifactId>milena-testing</artifactId>
+      <version>${milena.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>milena</groupId>
+      <artifactId>milena-testing</artifactId>
+      <version>${milena.version}</version>
+      <classifier>${milena.platform}</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-kafka</artifactId>
+      <version>4.2.1</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <version>4.2.1</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
+      <version>4.2.1</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -46,8 +46,10 @@ enum Task {
     Instructions(instructions::Options),
     /// Runs the simulated node with a seed: `SEED`, or `--seeds N`; `--long` for long runs, `--log` to show its log.
     Sim(sim::Options),
-    /// Builds the static programs, their archive, the Debian package and the OCI images (needs musl-gcc).
+    /// Builds the static programs, their archive, the Debian package and the OCI images (needs musl-gcc and mold).
     Dist(dist::Options),
+    /// Builds the packages for test suites in Python, JavaScript, Java and Go from a binary.
+    TestPackages(dist::test_packages::Options),
     /// Writes the licences of all libraries in the two programs to `packaging/licenses*.txt`.
     Licenses,
     /// Writes a copy of the libraries and their inner crates that can be published; uploads nothing.
@@ -68,6 +70,7 @@ fn main() -> anyhow::Result<()> {
         Task::Instructions(options) => instructions::run(&options),
         Task::Sim(options) => sim::run(&options),
         Task::Dist(options) => dist::run(&options).map(drop),
+        Task::TestPackages(options) => dist::test_packages::build(&options),
         Task::Licenses => licenses::run(),
         Task::Package(options) => package::run(&options),
         Task::Golden(options) => golden::run(&options),

@@ -12,6 +12,7 @@
 //! | `oci/` | an image from scratch, as a directory in the OCI image layout |
 //! | `milena-oci.tar` | the same as one file, for `docker load`, `podman load` or `skopeo copy oci-archive:…` |
 //! | `milena-shell-oci.tar` | an image with a shell and the commands of Kafka's images, for Testcontainers and compose files |
+//! | `test-packages/` | a wheel, npm packages, jars and a Go module; they need Python, Node.js, Java and Maven |
 //!
 //! With `--architecture arm64`, the files are in `target/dist-arm64`.
 //!
@@ -19,8 +20,8 @@
 //! `SOURCE_DATE_EPOCH` (if it is not set, the time of the last commit). The worker also needs the same path of the sources, because cargo
 //! hashes the absolute paths of crates outside a workspace.
 //!
-//! The build needs a C compiler for two libraries, zstd and mimalloc: `musl-gcc` (Debian's `musl-tools`), and `cargo-zigbuild` for
-//! another processor than this machine's. The image with a shell also needs Debian's `busybox-static`.
+//! The build needs a C compiler for two libraries, zstd and mimalloc: `musl-gcc` (Debian's `musl-tools`) and the linker mold, or
+//! `cargo-zigbuild` for another processor than this machine's. The image with a shell also needs Debian's `busybox-static`.
 
 mod architecture;
 mod archive;
@@ -36,6 +37,7 @@ mod oci;
 mod portable;
 mod share;
 mod tar;
+pub mod test_packages;
 mod worker;
 
 use std::collections::BTreeMap;
@@ -70,6 +72,9 @@ pub struct Options {
     /// A static BusyBox for the image with a shell [default: the one of Debian's package busybox-static].
     #[arg(long, value_name = "FILE")]
     busybox: Option<PathBuf>,
+    /// Do not build the packages for test suites. --binary implies this.
+    #[arg(long)]
+    no_test_packages: bool,
     /// The directory for the files [default: target/dist, or target/dist-arm64].
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -112,6 +117,7 @@ impl Default for Options {
             binary: None,
             connect_binary: None,
             busybox: None,
+            no_test_packages: true,
             out: None,
         }
     }
@@ -206,6 +212,16 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         None => eprintln!(
             "no image with a shell: this needs a static BusyBox for {architecture} (Debian's package busybox-static, or --busybox FILE)"
         ),
+    }
+    if !options.no_test_packages && options.binary.is_none() {
+        let out = out.join("test-packages");
+        test_packages::build(&test_packages::Options {
+            binary: program,
+            architecture,
+            out: out.clone(),
+            only: Vec::new(),
+        })?;
+        files.extend(fs::read_dir(out)?.flatten().map(|entry| entry.path()));
     }
     for path in &files {
         println!("{} ({} bytes)", path.display(), fs::metadata(path)?.len());

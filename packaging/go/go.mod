@@ -1,0 +1,3 @@
+module milenatest
+
+go 1.27

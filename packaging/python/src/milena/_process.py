@@ -1,0 +1,95 @@
+"""The process of `milena start --control`, and requests to its control API."""
+
+import contextlib
+import http.client
+import importlib.metadata
+import json
+import os
+import pathlib
+import selectors
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from typing import Any
+
+START_SECONDS = 60
+STOP_SECONDS = 10
+LOG_BYTES_MAX = 64 << 10
+
+
+class MilenaError(Exception):
+    """The cluster rejected a request, did not start, or has crashed."""
+
+
+def find_binary() -> str:
+    """MILENA_BINARY, else the binary that the wheel installed, else the one on the PATH."""
+    if named := os.environ.get("MILENA_BINARY"):
+        return named
+    with contextlib.suppress(importlib.metadata.PackageNotFoundError):
+        for file in importlib.metadata.files("milena") or []:
+            if file.name == "milena" and (path := pathlib.Path(file.locate())).is_file():
+                return str(path)
+    return "milena"
+
+
+class Process:
+    def __init__(self, options: Sequence[str]) -> None:
+        command = [find_binary(), "start", "--ephemeral", "--control", "--end-with-parent", *options]
+        self._log = tempfile.TemporaryFile()
+        try:
+            self._child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log)
+        except OSError as error:
+            self._log.close()
+            raise MilenaError(f"cannot run {command[0]}: {error.strerror}; set MILENA_BINARY to the milena binary") from error
+        assert self._child.stdout
+        with self._child.stdout as output, selectors.DefaultSelector() as selector:
+            selector.register(output, selectors.EVENT_READ)
+            line = output.readline() if selector.select(START_SECONDS) else b""
+        if not line:
+            failure = self._failure("milena did not start")
+            self._end()
+            raise failure
+        self.addresses: dict[str, str] = json.loads(line)
+
+    @property
+    def log(self) -> str:
+        """The end of the log. Reading it does not move the position at which the process writes."""
+        if self._log.closed:
+            return self._last_log
+        size = os.fstat(self._log.fileno()).st_size
+        return os.pread(self._log.fileno(), LOG_BYTES_MAX, max(0, size - LOG_BYTES_MAX)).decode(errors="replace")
+
+    def call(self, method: str, path: str, **body: object) -> Any:
+        if self._log.closed:
+            raise MilenaError("the cluster is closed")
+        headers = {"Authorization": f"Bearer {self.addresses['token']}", "Content-Type": "application/json"}
+        try:
+            with contextlib.closing(http.client.HTTPConnection(self.addresses["control"].removeprefix("http://"))) as connection:
+                connection.request(method, f"/v1{path}", json.dumps(body) if body else None, headers)
+                response = connection.getresponse()
+                content = json.load(response)
+        except (OSError, http.client.HTTPException) as error:
+            raise self._failure(f"milena does not respond ({error})") from error
+        if response.status != http.HTTPStatus.OK:
+            raise MilenaError(content["error"])
+        return content
+
+    def close(self) -> None:
+        if not self._log.closed and self._end() != 0:
+            raise self._failure("milena has crashed")
+
+    def _end(self) -> int:
+        self._child.terminate()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self._child.wait(STOP_SECONDS)
+        self._child.kill()
+        self._last_log = self.log
+        self._log.close()
+        return self._child.wait()
+
+    def _failure(self, reason: str) -> MilenaError:
+        # A process closes its sockets a moment before it has ended.
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            status = self._child.wait(1)
+            reason += f", killed by signal {-status}" if status < 0 else f", exit code {status}"
+        return MilenaError(f"{reason}. Its log:\n{self.log}")
