@@ -16,8 +16,8 @@ from harness.jms.remote import Thrown
 # The rows of the smaller table. The minimum leaves each job a size of at least 2.
 SIZE, SIZE_MIN = 10_000, 1_000
 FACTOR, GROWTH_MAX = 10, 12
-# No additional round of a measurement starts after this time.
-REPEAT_SECONDS = 8
+# No additional round of a row starts after this time.
+REPEAT_SECONDS = 30
 COLUMNS = ["row", "measured", "n", "CPU time for n", "for 10 n", "growth", "peer", "its CPU time", "ratio", "target"]
 KINDS = {PLAIN: "JSON without a schema", "avro": "Avro", "protobuf": "Protobuf", "json-schema": "JSON Schema"}
 
@@ -123,10 +123,10 @@ def report(rows: Sequence[Row], size: int, rounds: int) -> list[str]:
     """Measures rows and prints their table. Returns the names of those that failed, which the table omits."""
     lines, failed = [], []
     with contextlib.ExitStack() as stack:
-        seconds = functools.cache(functools.partial(cheapest, Site(stack), rounds))
+        site = Site(stack)
         for row in rows:
             try:
-                lines.append(cells(row, size // row.divisor, seconds))
+                lines.append(cells(row, size // row.divisor, functools.partial(cheapest, site, rounds)))
                 print(" | ".join(lines[-1]), file=sys.stderr, flush=True)
             except (checks.Mismatch, processes.Overdue, subprocess.SubprocessError, OSError, Thrown) as failure:
                 print(f"{row.name}: not measured: {failure}", file=sys.stderr, flush=True)
@@ -136,20 +136,22 @@ def report(rows: Sequence[Row], size: int, rounds: int) -> list[str]:
     return failed
 
 
-def cheapest(site: Site, rounds: int, work: Work, size: int) -> float:
+def cheapest(site: Site, rounds: int, measurements: Sequence[tuple[Work, int]]) -> list[float]:
+    """The cheapest round of each work at its size. They take turns, so that a change in the machine's speed hits all of them."""
     end = time.monotonic() + REPEAT_SECONDS
-    costs = [work.cost(site, size, *work.arguments)]
-    while len(costs) < rounds and time.monotonic() < end:
-        costs.append(work.cost(site, size, *work.arguments))
-    return min(costs)
+    turns: list[list[float]] = []
+    while not turns or len(turns) < rounds and time.monotonic() < end:
+        turns.append([work.cost(site, size, *work.arguments) for work, size in measurements])
+    return [min(costs) for costs in zip(*turns)]
 
 
-def cells(row: Row, n: int, seconds: Callable[[Work, int], float]) -> list[str]:
-    small, large = seconds(row.work, n), seconds(row.work, FACTOR * n)
+def cells(row: Row, n: int, seconds: Callable[[Sequence[tuple[Work, int]]], list[float]]) -> list[str]:
+    of_peer = [(row.peer.work, FACTOR * n)] if row.peer else []
+    small, large, *peers = seconds([(row.work, n), (row.work, FACTOR * n), *of_peer])
     own = [f"`{row.name}`", row.title, f"{n:,}", f"{small:.3f} s", f"{large:.3f} s", judged(large / small, GROWTH_MAX)]
     if row.peer is None:
         return [*own, "", "", "", ""]
-    peer, limit = seconds(row.peer.work, FACTOR * n), row.peer.ratio_max
+    peer, limit = peers[0], row.peer.ratio_max
     return [*own, row.peer.title, f"{peer:.3f} s", judged(large / peer, limit), "" if limit is None else f"≤ {limit}"]
 
 
