@@ -128,7 +128,7 @@ fn a_rule_of_the_first_release_still_compares_attributes_with_strings() {
         ("pattern", r#"{"priority":["5"]}"#, ["", "out"]),
         ("pattern", r#"{"priority":[{"anything-but":"5"}]}"#, ["out", ""]),
         ("pattern", r#"{"$or":[{"note":[{"exists":false}]},{"id":["2"]}]}"#, ["", "out"]),
-        ("condition", "event.priority == '5'", ["", "out"]),
+        ("condition", "event.priority == '5'", ["letter:a/", "out"]),
         ("pattern", r#"{"type":["t"]}"#, ["out", "out"]),
     ] {
         let mut rule = to("out");
