@@ -98,7 +98,7 @@ services    CPU and memory of an idle node, with and without the schema registry
 validation  CPU-seconds for a gigabyte that kcat produces to topics with and without confluent.value.schema.validation: records
             of 100 B and 1 KB, plain and with lz4, in alternating rounds of N/10 megabytes (harness/costs/validation_costs.py)
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
-            for a gigabyte, and megabytes per second; in a table per broker (harness/costs/client_load.py)
+            for a gigabyte, and megabytes per second; in a table per broker (harness/costs/applications/client_load.py)
 connect     the next six, in a table of their own: milena-connect beside Java's worker, each with a node of Milena
             (harness/costs/connect). --rows N is their amount, by default 10 million
 connect-start     exec to a healthy worker
@@ -126,7 +126,7 @@ bus-delivery      the time from publishing to a webhook, at 1,000 events a secon
 bus-isolation     the same for 99 webhooks, while another is well, down or slow
 bus-idle          memory and CPU for 1,000 idle webhooks
 test-clusters     the time until one node and three nodes of the Python package are ready, and that of a reset; ten Spring Boot
-            test classes beside @EmbeddedKafka, in a table of its own (harness/costs/fixture_costs.py)
+            test classes beside @EmbeddedKafka, in a table of its own
 interfaces  CPU time of the commands, the HTTP APIs, the console and connectors with and without a schema, for 10,000 rows of
             real data (--size N) and for ten times as many, beside DuckDB and PostgreSQL's COPY; and of jobs that could grow
             faster than their size. The cheapest of three rounds (--rounds N), in a table of its own
@@ -149,13 +149,11 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from harness import checks, processes
 from harness.clients import kcat, wire
 from harness.costs import (
-    client_load,
     cluster_costs,
     cold_reads,
     console_costs,
     crowded_partition,
     failovers,
-    fixture_costs,
     group_load,
     http_costs,
     many_partitions,
@@ -168,6 +166,7 @@ from harness.costs import (
     throughput,
     validation_costs,
 )
+from harness.costs.applications import client_load, fixture_costs
 from harness.costs.connect import (
     bus_costs,
     lake_costs,

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 
 from harness import processes
 from harness.clients import wire
-from harness.costs import client_load, rounds
+from harness.costs import rounds
+from harness.costs.applications import client_load
 from harness.nodes import kafka, listeners
 from harness.nodes.brokers import Node
 from harness.nodes.clusters import Cluster

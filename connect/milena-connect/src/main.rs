@@ -1,6 +1,6 @@
 //! The program `milena-connect`.
 
-#[cfg(any(wraps_musl, test))]
+#[cfg(wraps_musl)]
 #[allow(unsafe_code, reason = "functions of the C library")]
 #[path = "../../../crates/apps/milena/src/musl.rs"]
 mod musl;

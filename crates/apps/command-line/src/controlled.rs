@@ -13,8 +13,8 @@ use web_api::ServerThread;
 
 use crate::announcement::print_addresses;
 use crate::http::{RestartableServices, alone};
+use crate::node_failure::failure;
 use crate::ready_file;
-use crate::start::failure;
 use crate::start_arguments::StartArguments;
 
 /// The keys of parts that only an ordinary node starts or configures.

@@ -28,6 +28,7 @@ mod licenses;
 mod log;
 mod man;
 mod membership;
+mod node_failure;
 mod open_listeners;
 mod open_secrets;
 mod ready_file;

@@ -18,6 +18,7 @@ use terminal::stop_signals::StopSignals;
 
 use crate::console::NodeConsole;
 use crate::http::NodeServices;
+use crate::node_failure::failure;
 use crate::settings::{self, NodeSettings, SettingsError};
 use crate::start_arguments::StartArguments;
 use crate::{controlled, join, open_listeners, open_secrets, ready_file, run};
@@ -127,10 +128,6 @@ fn serve(
 fn running_node(config: &NodeConfig) -> Option<Failure> {
     let locked = config.log_dirs.iter().find(|path| DataDirectory::is_locked(&Disk::Real, path))?;
     Some(failure(&DataDirectoryError::Locked(locked.clone()).into()))
-}
-
-pub(crate) fn failure(error: &NodeError) -> Failure {
-    Failure::runtime(error.code(), with_help(error.code(), error, &error.help()))
 }
 
 /// Logs a line for each unknown key, and one line for all keys of features that do not exist yet.

@@ -1,6 +1,6 @@
 //! The `milena` binary.
 
-#[cfg(wraps_musl)]
+#[cfg(any(wraps_musl, test))]
 #[allow(unsafe_code, reason = "functions of the C library")]
 mod musl;
 
