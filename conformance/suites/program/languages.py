@@ -75,8 +75,9 @@ def in_java(directory, files):
     # The user's repository only serves as a cache, so that it gets no jar of this build.
     maven = ["mvn", "--quiet", "--batch-mode", f"-Dmaven.repo.local={directory / 'repository'}"]
     maven.append(f"-Dmaven.repo.local.tail={pathlib.Path.home() / '.m2/repository'}")
-    jars = [f"-Dfile={api}", f"-Dfiles={binary}", f"-Dclassifiers={classifier}", "-Dtypes=jar"]
-    in_directory(files, *maven, "install:install-file", *jars)
+    in_directory(files, *maven, "install:install-file", f"-Dfile={api}")
+    names = ["-DgroupId=milena", "-DartifactId=milena-testing", f"-Dversion={version}", f"-Dclassifier={classifier}"]
+    in_directory(files, *maven, "install:install-file", f"-Dfile={binary}", *names, "-Dpackaging=jar", "-DgeneratePom=false")
     properties = [f"-Dmilena.version={version}", f"-Dmilena.platform={classifier}"]
     in_directory(directory, *maven, "test", *properties, XDG_CACHE_HOME=str(directory / "cache"))
 
