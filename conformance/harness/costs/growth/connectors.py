@@ -45,7 +45,9 @@ def snapshot(site: Site, rows: int, schema: str) -> Cost:
             **{"topic.prefix": name, "slot.name": name, "table.include.list": f"public.{name}", **SHORT_POLLS},
         }
         cost = run(site, name, config | site.converter(schema), lambda: site.node.end_offsets(topic, 1)[0] >= rows)
-        site.table(rows).check_json(b"".join(kcat.consume(site.node, topic, "-c", rows, format="%k\\n")))
+        keys = b"".join(kcat.consume(site.node, topic, "-c", rows, format="%k\\n"))
+        # A scan returns rows in the order of their pages, which need not be that of their keys.
+        checks.equal(sorted(pitching.ids_in(keys)), list(range(rows)), "the ids")
     # A slot that still streamed would decode the rows of later measurements.
     is_unused = lambda: database.sql("select slot_name from pg_replication_slots where active") == []
     processes.wait_until(is_unused, SECONDS, "the end of the replication", pause=0.1)
