@@ -85,7 +85,7 @@ impl Package<'_> {
         run("env", [[&*platform].as_slice(), &pip, &[text(self.out)?, text(self.stage)?]].concat())
     }
 
-    /// The platform packages are optional peers: npm would download an optional dependency by its name, whoever owns that.
+    /// The platform packages are optional peers: npm would download an optional dependency from any owner of its name.
     fn npm_packages(&self) -> anyhow::Result<()> {
         let (api, binaries) = (self.stage.join("api"), self.stage.join("binaries"));
         let cpu = |architecture| match architecture {
