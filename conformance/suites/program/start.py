@@ -16,6 +16,7 @@ def run(world):
     picks_a_port(world)
     refuses(world)
     names_its_broker(world)
+    notices_that_case_is_ignored(world)
     refuses_what_is_not_served(world)
     reads_the_environment(world)
     reads_kafkas_configuration(world)
@@ -53,6 +54,16 @@ def refuses(world):
         with case("the node that was there goes on"):
             kcat.produce(node, "t", [b"x"])
             equal(kcat.consume(node, "t"), [b"x"], "records")
+
+
+def notices_that_case_is_ignored(world):
+    with case("topics may differ only in case, unless the file system ignores case"), world.Node() as node:
+        create = lambda name: processes.finish([node.binary(), "topic", "create", name, "-b", node.bootstrap])
+        equal([create(name).returncode for name in ("orders", "Orders")], [0, 0], "the exit codes")
+        with node.away():
+            # The node asks for this name. On macOS, it finds meta.properties.
+            (node.data / "META.PROPERTIES").symlink_to("meta.properties")
+        true(b"only in case" in create("ORDERS").stderr, "the reason")
 
 
 def refuses_what_is_not_served(world):

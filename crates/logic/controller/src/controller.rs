@@ -29,6 +29,8 @@ pub struct ControllerSettings {
     pub default_replication_factor: i16,
     /// The maximum number of partitions.
     pub partition_limit: PartitionLimit,
+    /// Whether the node's file system ignores case, as that of macOS does by default. Topic names must then differ in more than case.
+    pub file_names_ignore_case: bool,
     /// `delete.topic.enable`.
     pub delete_topic_enable: bool,
     /// `broker.session.timeout.ms`: a broker without a heartbeat for this time is fenced.

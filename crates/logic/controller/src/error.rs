@@ -17,6 +17,10 @@ pub enum ControllerError {
         "{name} differs from the topic {existing} in dots and underscores only, which metrics cannot tell apart"
     )]
     CollidingTopicName { name: String, existing: TopicName },
+    #[error(
+        "{name} differs from the topic {existing} only in case, which the file system of the data directory ignores"
+    )]
+    TopicNameInOtherCase { name: String, existing: TopicName },
     #[error("a topic named {name} exists")]
     TopicExists { name: String },
     #[error("{name} is the metadata log and no topic to create")]
@@ -208,7 +212,7 @@ impl ControllerError {
     /// The error code of the protocol.
     pub fn code(&self) -> ErrorCode {
         match self {
-            Self::InvalidTopicName { .. } | Self::CollidingTopicName { .. } => {
+            Self::InvalidTopicName { .. } | Self::CollidingTopicName { .. } | Self::TopicNameInOtherCase { .. } => {
                 ErrorCode::InvalidTopicException
             }
             Self::TopicExists { .. } => ErrorCode::TopicAlreadyExists,

@@ -54,6 +54,7 @@ impl Cluster {
             num_partitions: 2,
             default_replication_factor: 1,
             partition_limit: PartitionLimit::NONE,
+            file_names_ignore_case: false,
             delete_topic_enable: true,
             broker_session_timeout: Duration::from_secs(9),
             properties,

@@ -73,6 +73,9 @@ pub(crate) fn controller_options(
                 // Their properties files are on other nodes.
                 false => PartitionLimit::NONE,
             },
+            // Each data directory has a `meta.properties`.
+            file_names_ignore_case: (prepared.paths().iter())
+                .any(|path| environment.disk.exists(&path.join("META.PROPERTIES"))),
             delete_topic_enable: config.topics.delete_topic_enable,
             broker_session_timeout: millis(config.lifecycle.broker_session_timeout_ms.into()),
             properties: config.properties.clone(),

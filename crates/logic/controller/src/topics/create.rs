@@ -11,7 +11,7 @@ use config::{ConfigEntry, TopicOverrides};
 use metadata::{ConfigResource, MetadataRecord, PartitionImage};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::topic_record::TopicRecord;
-use types::{NodeId, PartitionIndex, Uuid};
+use types::{NodeId, PartitionIndex, TopicName, Uuid};
 
 use super::name_rules::{CLUSTER_METADATA_TOPIC, check_name};
 use super::partition_budget::PartitionBudget;
@@ -83,10 +83,15 @@ impl Controller {
         let mut records = BatchRecords::default();
         let mut budget = self.partition_budget();
         let mut outcomes = Vec::with_capacity(topics.len());
+        let mut earlier = BTreeMap::new();
         for topic in topics.iter().filter(once) {
-            let result = match self.create_topic(topic, &mut budget, charge, random) {
+            let has_own_directory = self.check_case(&topic.name, &earlier);
+            let result = match has_own_directory
+                .and_then(|()| self.create_topic(topic, &mut budget, charge, random))
+            {
                 Ok((created, of_topic)) => {
                     records.add(of_topic)?;
+                    earlier.insert(topic.name.to_ascii_lowercase(), topic.name.as_str());
                     Ok(created)
                 }
                 Err(error) => Err(error),
@@ -107,6 +112,21 @@ impl Controller {
             true => Decision::unchanged(outcomes),
             false => Decision::atomic(records.into_vec(), outcomes),
         })
+    }
+
+    /// Rejects a name whose directories would be those of another topic, or of an `earlier` one in this request, by its name in lower case.
+    fn check_case(&self, name: &str, earlier: &BTreeMap<String, &str>) -> Result<(), ControllerError> {
+        let topics = &self.image().topics;
+        if !self.settings.file_names_ignore_case || topics.by_name(name).is_some() {
+            return Ok(());
+        }
+        let lower = name.to_ascii_lowercase();
+        let metadata_log = (lower == CLUSTER_METADATA_TOPIC).then_some(CLUSTER_METADATA_TOPIC);
+        let not_in_image = earlier.get(&lower).copied().or(metadata_log).map(TopicName::from);
+        match topics.by_name_in_any_case(name).cloned().or(not_in_image) {
+            Some(existing) => Err(ControllerError::TopicNameInOtherCase { name: name.to_owned(), existing }),
+            None => Ok(()),
+        }
     }
 
     fn check_total_partitions<'a>(

@@ -33,7 +33,7 @@ pub fn check_name(name: &str) -> Result<(), ControllerError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::Cluster;
+    use crate::fixture::{Cluster, new_topic};
 
     #[test]
     fn names_of_legal_letters_up_to_249_bytes_are_taken() {
@@ -55,5 +55,24 @@ mod tests {
         assert_eq!(colliding("a.b"), Some("a.b".to_owned()));
         assert_eq!(colliding("a-b"), None);
         assert_eq!(colliding("a_bc"), None);
+    }
+
+    #[test]
+    fn names_that_differ_only_in_case_are_rejected_where_file_names_ignore_it() {
+        for ignores_case in [false, true] {
+            let mut cluster = Cluster::of(1);
+            cluster.controller.settings.file_names_ignore_case = ignores_case;
+            cluster.create("orders", 1, 1);
+            cluster.create("Payments", 1, 1);
+            let names = ["Orders", "payments", "PAYMENTS", "New", "new", "__Cluster_Metadata", "orders"];
+            let outcomes = cluster.create_topics(names.map(new_topic).to_vec(), false);
+            let existing = outcomes.iter().filter_map(|outcome| match &outcome.result {
+                Err(ControllerError::TopicNameInOtherCase { existing, .. }) => Some(&**existing),
+                _ => None,
+            });
+            let expected = ["orders", "Payments", "Payments", "New", "__cluster_metadata"];
+            assert_eq!(Vec::from_iter(existing), &expected[..if ignores_case { 5 } else { 0 }]);
+            assert!(matches!(outcomes[6].result, Err(ControllerError::TopicExists { .. })));
+        }
     }
 }

@@ -37,6 +37,8 @@ impl TopicImage {
     }
 }
 
+type NamesByForm = ChunkedMap<(String, TopicName), ()>;
+
 /// Every topic.
 ///
 /// A topic is copied when a record changes it while an older image still exists, its partitions are shared.
@@ -45,7 +47,9 @@ pub struct TopicsImage {
     pub(super) by_id: ChunkedMap<Uuid, Arc<TopicImage>>,
     by_name: ChunkedMap<TopicName, Uuid>,
     /// Names with `.` or `_`, by their form in metrics.
-    by_metric_name: ChunkedMap<(String, TopicName), ()>,
+    by_metric_name: NamesByForm,
+    /// Names with capital letters, by their form in lower case.
+    by_lower_case: NamesByForm,
     partition_count: usize,
 }
 
@@ -92,9 +96,13 @@ impl TopicsImage {
 
     /// A topic whose metrics collide with those of a topic with this name: `.` and `_` are equal in metrics.
     pub fn sharing_metrics_with(&self, name: &str) -> Option<&TopicName> {
-        let first = (metric_name(name)?, TopicName::from(""));
-        let ((metric_name, found), ()) = self.by_metric_name.iter_from(&first).next()?;
-        (*metric_name == first.0).then_some(found)
+        with_form(&self.by_metric_name, metric_name(name)?)
+    }
+
+    /// A topic whose name equals this one if case is ignored.
+    pub fn by_name_in_any_case(&self, name: &str) -> Option<&TopicName> {
+        let lower = name.to_ascii_lowercase();
+        self.by_name(&lower).map(|topic| &topic.name).or_else(|| with_form(&self.by_lower_case, lower))
     }
 
     /// Every topic, by id.
@@ -121,6 +129,9 @@ impl TopicsImage {
         if let Some(metric_name) = metric_name(&name) {
             self.by_metric_name.insert((metric_name, name.clone()), ());
         }
+        if let Some(lower) = lower_case(&name) {
+            self.by_lower_case.insert((lower, name.clone()), ());
+        }
         self.by_name.insert(name, new_id);
         Ok(())
     }
@@ -134,6 +145,9 @@ impl TopicsImage {
         self.by_name.remove(&*name);
         if let Some(metric_name) = metric_name(&name) {
             self.by_metric_name.remove(&(metric_name, name.clone()));
+        }
+        if let Some(lower) = lower_case(&name) {
+            self.by_lower_case.remove(&(lower, name.clone()));
         }
         Ok(name)
     }
@@ -210,4 +224,15 @@ impl TopicsImage {
 /// The form in metrics of a topic name with `.` or `_`.
 fn metric_name(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
+}
+
+/// The form in lower case of a topic name with capital letters.
+fn lower_case(name: &str) -> Option<String> {
+    name.contains(|letter: char| letter.is_ascii_uppercase()).then(|| name.to_ascii_lowercase())
+}
+
+fn with_form(names: &NamesByForm, form: String) -> Option<&TopicName> {
+    let first = (form, TopicName::from(""));
+    let ((form, found), ()) = names.iter_from(&first).next()?;
+    (*form == first.0).then_some(found)
 }

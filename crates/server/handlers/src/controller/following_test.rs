@@ -267,6 +267,7 @@ pub(super) fn options(node: &Node) -> ControllerOptions {
             num_partitions: 1,
             default_replication_factor: 1,
             partition_limit: PartitionLimit::NONE,
+            file_names_ignore_case: false,
             delete_topic_enable: true,
             // The broker sends no further heartbeats.
             broker_session_timeout: Duration::from_secs(1_000_000),

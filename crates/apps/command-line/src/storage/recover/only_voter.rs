@@ -66,6 +66,7 @@ fn without_lost_brokers(settings: &NodeSettings, found: &FoundQuorum, node: Node
         num_partitions: config.topics.num_partitions,
         default_replication_factor: 1,
         partition_limit: PartitionLimit::NONE,
+        file_names_ignore_case: false,
         delete_topic_enable: config.topics.delete_topic_enable,
         broker_session_timeout: Duration::ZERO,
         properties: config.properties.clone(),
