@@ -76,6 +76,9 @@ def guards():
         ):
             message = call(cluster, "POST", path, status, **body)["error"]
             true(words in message, message)
+    with case("small records count towards the limit of a response"), started("--control") as cluster:
+        kcat.produce(cluster, "many", [b"x"] * 270_000)
+        true("256 MiB" in call(cluster, "GET", "/topics/many/records", 409)["error"], "the limit")
     with case("there is no API for a node with real data"):
         for options in (["--control"], ["--control", "--data-dir=x"], ["--ephemeral", "--control", "--override=log.dirs=x"]):
             equal(processes.finish(start(*options)).returncode, 2, f"the exit code of {options}")
@@ -95,6 +98,10 @@ def rules():
             true(is_delivered(cluster, "a"), "the record is delivered")
             equal((len(values(cluster, "a")), call(cluster, "GET", rule)["hits"]), (4, 0), "records and hits")
             call(cluster, "DELETE", rule)
+        with case("a rule applies to a client whose name only resembles that of a node"):
+            rule = activate(api="Metadata", action="lose_request", client_id="broker-1-app")
+            processes.finish(kcat.command(cluster, ["-L", "-X", "client.id=broker-1-app"]))
+            equal(call(cluster, "GET", rule)["hits"], 1, "hits")
         with case("an error reaches the client, and the request has no effect"):
             activate(api="Produce", action="respond_with", error="TOPIC_AUTHORIZATION_FAILED")
             equal((is_delivered(cluster, "a"), len(values(cluster, "a"))), (False, 4), "the delivery and the records")

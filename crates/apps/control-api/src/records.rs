@@ -19,8 +19,10 @@ use crate::topics::described;
 /// A fetch cannot do the waiting, because the node's clock may stand still.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const FETCH_BYTES: i32 = 1 << 20;
-/// Keys and values that one response may have.
+/// The keys, values and headers that one response may have.
 const BYTES_MAX: usize = 256 << 20;
+/// Each record and each header counts for this much more, which is about its memory as a JSON object.
+const OBJECT_BYTES: usize = 1024;
 /// For the last pass, if it begins just before the timeout.
 const GRACE: Duration = Duration::from_secs(10);
 
@@ -43,7 +45,7 @@ pub(crate) fn read(call: &Call) -> Answer {
             match read.catch_up(call, &admin, topic).await {
                 _ if read.size_bytes > BYTES_MAX => {
                     return Err(Problem::conflict(format!(
-                        "{topic} has more than 256 MiB; read it with a consumer"
+                        "{topic} has more than 256 MiB, counting 1 KiB more for each record and header; read it with a consumer"
                     )));
                 }
                 Ok(count) if count >= wanted => return Ok(()),
@@ -98,9 +100,10 @@ impl Read {
                 };
                 let fetched = fetched?;
                 let ControlFlow::Continue(()) = fetched.for_each(|record| {
-                    self.size_bytes +=
-                        [record.key, record.value].iter().flatten().map(|bytes| bytes.len()).sum::<usize>();
-                    records.push(as_json(place.partition, &record));
+                    self.size_bytes += size_bytes(&record);
+                    if self.size_bytes <= BYTES_MAX {
+                        records.push(as_json(place.partition, &record));
+                    }
                     ControlFlow::<Infallible>::Continue(())
                 })?;
                 *next = fetched.next_position;
@@ -108,6 +111,15 @@ impl Read {
         }
         Ok(self.partitions.values().map(|(_, records)| records.len()).sum())
     }
+}
+
+fn size_bytes(record: &RecordView<'_>) -> usize {
+    let headers = record.headers.iter().map(|header| (Some(header.key), header.value));
+    let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
+    headers
+        .chain([(record.key, record.value)])
+        .map(|(key, value)| OBJECT_BYTES + length(key) + length(value))
+        .sum()
 }
 
 fn as_json(partition: PartitionIndex, record: &RecordView<'_>) -> Value {

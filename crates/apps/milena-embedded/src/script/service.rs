@@ -69,12 +69,11 @@ impl Service for ScriptedService {
     }
 }
 
-/// Whether a request comes from another node, or from a service that runs with the cluster.
+/// Whether a request comes from another node, or from a service that runs with the cluster. They use the listener of the test's clients.
 fn is_internal(header: &RequestHeader) -> bool {
     let id = header.client_id.as_deref().unwrap_or_default();
-    let is_of_node =
-        id.strip_prefix("broker-").is_some_and(|rest| rest.starts_with(|first: char| first.is_ascii_digit()));
-    is_of_node || id == "milena-control" || id.starts_with("milena-registry")
+    let is_of_node = id.strip_prefix("broker-").is_some_and(|node_id| node_id.parse::<u32>().is_ok());
+    is_of_node || matches!(id, "milena-control" | "milena-registry")
 }
 
 fn lost() -> CloseReason {
