@@ -25,8 +25,8 @@ pub struct Announcement {
     pub monitoring: Option<String>,
     /// The link to the console, if there is one.
     pub console: Option<String>,
-    /// The name and the URL of each HTTP service, such as the schema registry.
-    pub services: Vec<(&'static str, String)>,
+    /// The name of each service, such as the schema registry, and its URL or why it does not run.
+    pub services: Vec<(&'static str, Result<String, String>)>,
     /// Every data directory.
     pub log_dirs: Vec<PathBuf>,
     /// The time from the start of the process until they could connect.
@@ -46,8 +46,8 @@ impl Announcement {
         if let Some(link) = &self.console {
             line.field("console", link);
         }
-        for (name, url) in &self.services {
-            line.field(name, url);
+        for (name, Ok(text) | Err(text)) in &self.services {
+            line.field(name, text);
         }
         line.field("cluster_id", &self.cluster_id);
         line.field("is_cluster_new", &self.is_cluster_new);
@@ -61,8 +61,7 @@ impl Announcement {
         addresses
             .extend(self.monitoring.iter().map(|address| ("metrics", format!("http://{address}/metrics"))));
         addresses.extend(self.console.iter().map(|link| ("console", link.clone())));
-        // In place of its URL, a part that has not started has a sentence.
-        addresses.extend(self.services.iter().filter(|(_, url)| !url.contains(' ')).cloned());
+        addresses.extend(self.services.iter().filter_map(|(name, url)| Some((*name, url.clone().ok()?))));
         addresses
     }
 
@@ -91,8 +90,8 @@ impl fmt::Display for Announcement {
         if let Some(link) = &self.console {
             writeln!(f, "  console  {link}")?;
         }
-        for (name, url) in &self.services {
-            writeln!(f, "  {name:8} {url}")?;
+        for (name, Ok(text) | Err(text)) in &self.services {
+            writeln!(f, "  {name:8} {text}")?;
         }
         write!(f, "  cluster  {} (node {})", self.cluster_id, self.node_id)?;
         if self.is_cluster_new { f.write_str(", new") } else { Ok(()) }

@@ -91,7 +91,7 @@ impl NodeServices {
     pub(crate) async fn start(
         &mut self,
         node: &ServedNode,
-    ) -> std::io::Result<Option<Vec<(&'static str, String)>>> {
+    ) -> std::io::Result<Option<Vec<(&'static str, Result<String, String>)>>> {
         for Waiting { service, way_in, host_names } in self.waiting.drain(..) {
             let own = way_in.map(|way_in| way_in.address(node));
             let address = own.clone().unwrap_or_else(|| node.bootstrap());
@@ -112,7 +112,7 @@ impl NodeServices {
             self.running.push(running);
         }
         let mut urls = Vec::from_iter(
-            self.running.iter().map(|running| (running.kind.name, running.listed.url.clone())),
+            self.running.iter().map(|running| (running.kind.name, Ok(running.listed.url.clone()))),
         );
         // The two processes start side by side.
         let amqp = self.waiting_amqp.take().map(|waiting| waiting.map(|it| it.start(node)));
@@ -125,15 +125,15 @@ impl NodeServices {
                 self.amqp = started?;
                 urls.extend(self.amqp_address().await.map(|address| ("amqp", address)));
             }
-            Some(Err(failure)) => urls.push(("amqp", format!("not started: {}", failure.each()[0].1))),
+            Some(Err(failure)) => urls.push(("amqp", Err(format!("not started: {}", failure.each()[0].1)))),
             None => {}
         }
         Ok(self.failure.is_none().then_some(urls))
     }
 
-    async fn amqp_address(&mut self) -> Option<String> {
+    async fn amqp_address(&mut self) -> Option<Result<String, String>> {
         // With `--all`, the line of the worker says how to build the program.
-        let Some(amqp) = &mut self.amqp else { return self.needs_amqp.then(NodeWorker::absence) };
+        let Some(amqp) = &mut self.amqp else { return self.needs_amqp.then(|| Err(NodeWorker::absence())) };
         let help = "its own error stands above; milena.amqp.config and milena.amqp.listener set it up";
         match amqp.address().await {
             Err(reason) if self.needs_amqp => {
@@ -143,14 +143,14 @@ impl NodeServices {
                 );
                 None
             }
-            address => Some(address.unwrap_or_else(|_| format!("not started: {help}"))),
+            address => Some(address.unwrap_or_else(|_| Err(format!("not started: {help}")))),
         }
     }
 
-    async fn worker_address(&mut self, node: &ServedNode) -> Option<String> {
+    async fn worker_address(&mut self, node: &ServedNode) -> Option<Result<String, String>> {
         let address = match &mut self.worker {
             Some(worker) => worker.address().await,
-            None => Ok(NodeWorker::absence()),
+            None => Ok(Err(NodeWorker::absence())),
         };
         if let Some((node, url)) = node.node().zip(self.worker.as_ref().and_then(ChildWorker::awaited_url)) {
             node.handlers().services.expect(ListedService {

@@ -79,7 +79,7 @@ impl ChildWorker {
     ///
     /// # Errors
     /// The reason why the first process has ended. It would end so again.
-    pub(crate) async fn address(&mut self) -> Result<String, String> {
+    pub(crate) async fn address(&mut self) -> Result<Result<String, String>, String> {
         drop(
             timeout(
                 START_TIME,
@@ -88,9 +88,9 @@ impl ChildWorker {
             .await,
         );
         match self.state.borrow().clone() {
-            State::Ready(url) => Ok(url),
-            State::Listening(url) | State::Restarting(url) => Ok(format!("{url} (not ready yet)")),
-            State::Starting => Ok("still starting".to_owned()),
+            State::Ready(url) => Ok(Ok(url)),
+            State::Listening(url) | State::Restarting(url) => Ok(Err(format!("{url} (not ready yet)"))),
+            State::Starting => Ok(Err("still starting".to_owned())),
             State::Failed(reason) => Err(reason),
         }
     }
