@@ -14,13 +14,13 @@ pub enum ConversionError {
     Record(DataError),
     /// The registry does not answer now; with the pause that it asks for.
     Unavailable(String, Option<Duration>),
-    /// The registry refuses the login or the schema.
+    /// The registry rejects the credentials or the request.
     Refused(String),
-    /// The subject does not allow the new schema of a source.
+    /// The registry does not allow the new schema of a source.
     Incompatible {
-        /// What the subject rejects.
+        /// What it rejects.
         cause: String,
-        /// The command that allows it.
+        /// The command or setting that helps.
         remedy: String,
     },
 }
@@ -28,6 +28,10 @@ pub enum ConversionError {
 impl ConversionError {
     /// For a failed registration under `subject`.
     pub(crate) fn of_registration(error: RegistryError, language: Language, subject: &str) -> Self {
+        if let RegistryError::Refused { code: 42201, .. } = error {
+            let remedy = "if a database column's name is invalid, set field.name.adjustment.mode=avro";
+            return Self::Incompatible { cause: error.to_string(), remedy: remedy.to_owned() };
+        }
         let RegistryError::Refused { code: 409, message, .. } = &error else { return error.into() };
         let unchecked = format!("`milena schema set {subject} --compatibility none` allows any change");
         if language != Language::Json {

@@ -323,7 +323,7 @@ impl Format {
             ConversionError::Refused(cause) => Unconverted::Held(
                 Fault::lasting(
                     cause,
-                    format!("correct {key}.*, or the subject in the registry, then restart; if a database column's name is invalid, set field.name.adjustment.mode=avro"),
+                    format!("correct {key}.*, or the subject in the registry, then restart"),
                 )
                 .about(key),
             ),
