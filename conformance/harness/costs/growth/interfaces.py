@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from harness import checks, measured, processes
-from harness.costs.growth import commands, connectors, jobs, pitching, slopes, web
+from harness.costs.growth import commands, connectors, jobs, pitching, web
 from harness.costs.growth.site import PLAIN, Site
 from harness.jms.remote import Thrown
 
@@ -89,7 +89,7 @@ def of_interfaces() -> Iterator[Row]:
     yield Row("job-acls", "n ACLs, created one at a time", Work(jobs.acls), divisor=10)
     yield Row("job-replies", f"JMS, {jobs.REPLIES} replies by correlation ID behind n messages", Work(jobs.replies))
     core = Peer("one core", Work(jobs.one_core), 0.01)
-    yield Row("job-link", f"an idle link of n topics, for {slopes.IDLE_SECONDS} s", Work(jobs.idle_link), core, divisor=50)
+    yield Row("job-link", f"an idle link of n topics, for {jobs.LINK_SECONDS} s", Work(jobs.idle_link), core, divisor=50)
 
 
 def of_java() -> Iterator[Row]:

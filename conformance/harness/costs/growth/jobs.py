@@ -21,6 +21,8 @@ from harness.nodes.registries import Registry
 WIDE_ROWS = 1_000
 REPLIES = 20
 DESCRIBE_ACLS = 29
+# An idle link reads the settings of its topics once in this time.
+LINK_SECONDS = 30
 # The waits for the disk would make a job long, and cost little CPU time.
 UNSYNCED = {"milena.replica.durability": "page-cache"}
 
@@ -120,10 +122,10 @@ def idle_link(_: Site, count: int) -> float:
         link.until("all topics are mirrored", lambda it: len(it["partitions"]) == count)
         processes.wait_until(lambda: all(wire.partitions_served(target.port, it, 1) for it in topics), SECONDS, "all mirrors")
         copy_record(1)
-        seconds = slopes.spent([source, target], lambda: time.sleep(slopes.IDLE_SECONDS)) / 1000
+        seconds = slopes.spent([source, target], lambda: time.sleep(LINK_SECONDS)) / 1000
         copy_record(2)
     return seconds
 
 
 def one_core(_: Site, __: int) -> float:
-    return slopes.IDLE_SECONDS
+    return LINK_SECONDS

@@ -122,7 +122,7 @@ impl Round<'_> {
         self.read_settings(chosen).await;
         let image = self.links.image();
         self.memory.applied.retain(|id, _| image.links.is_read_only(*id));
-        let (mut left_out, mut has_changed) = (BTreeMap::<&str, Vec<&str>>::new(), false);
+        let (mut left_out, mut changed) = (BTreeMap::<&str, Vec<&str>>::new(), Vec::new());
         for name in chosen {
             let (Some(copied), Some(Ok(topic))) = (self.memory.settings.get(name), self.topics.get(name))
             else {
@@ -156,9 +156,8 @@ impl Round<'_> {
                 settings: copied.values.iter().map(setting).collect(),
                 ..Default::default()
             };
-            has_changed = true;
             match self.links.send(self.record.id, LinkStep::Mirror, change).await {
-                Ok(()) => self.memory.applied.extend(own.map(|own| (own.id, copied.clone()))),
+                Ok(()) => changed.push((name, copied.clone())),
                 Err(refusal) => {
                     self.found.findings.push(problem(
                         name,
@@ -174,8 +173,12 @@ impl Round<'_> {
         for (setting, topics) in left_out {
             self.found.findings.push(note("", format!("{setting} is not copied: {}", some_of(&topics)), ""));
         }
-        if has_changed {
+        if !changed.is_empty() {
             self.links.broker.metadata().applied_acknowledged(self.links.broker.controller()).await;
+            let image = self.links.image();
+            let by_id =
+                changed.into_iter().filter_map(|(name, copied)| Some((image.topics.id_of(name)?, copied)));
+            self.memory.applied.extend(by_id);
         }
     }
 
