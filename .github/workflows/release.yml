@@ -59,7 +59,7 @@ jobs:
       - run: |
           for architecture in amd64 arm64; do
             tar --extract --strip-components=1 --directory=$architecture --file $architecture/milena-*.tar.gz
-            cargo xtask test-packages --architecture $architecture --binary $architecture/milena --out test-packages
+            cargo xtask test-packages --binary $architecture/milena --out test-packages
           done
       - uses: actions/upload-artifact@v7
         with:
@@ -86,20 +86,40 @@ jobs:
       - run: tar --extract --strip-components=1 --directory=unpacked --file unpacked/milena-*.tar.gz
       - run: sudo --preserve-env env "PATH=$PATH" python3 conformance/run.py --selection
 
-  # No release has a program for macOS yet, so a failure here is shown, and holds up nothing.
+  # If this fails, the release has no files for macOS.
   macos:
     runs-on: macos-15
-    timeout-minutes: 120
+    continue-on-error: true
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: ./.github/actions/languages
       - run: rustup toolchain install 1.100.1 --profile minimal && rustup default 1.100.1
-      - run: cargo build --release --locked --package milena --package milena-connect
       - run: cargo test --workspace --locked --no-fail-fast
+      - run: cargo build --profile dist --locked --package milena
+      - run: cargo build --profile dist --locked --package milena-connect --all-features
+      - name: packages
+        run: |
+          cargo xtask test-packages --binary target/dist/milena --out packages
+          mkdir binaries
+          cp target/dist/milena{,-connect} LICENSE packaging/licenses{,-connect}.txt binaries
+          tar -czf "packages/milena-${GITHUB_REF_NAME#v}-macos-aarch64.tar.gz" -C binaries .
+      - name: the wheel works
+        run: |
+          pip install --requirement conformance/languages/requirements.txt packages/*.whl
+          pytest conformance/languages/test_methods.py
+      - uses: actions/upload-artifact@v7
+        with:
+          name: macos
+          path: |
+            packages/*macos*
+            packages/*darwin*
+          if-no-files-found: error
 
   publish:
-    needs: [test, test-packages]
+    needs: [test, test-packages, macos]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -133,6 +153,7 @@ jobs:
           helm push "milena-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
       - name: archives and packages
         run: |
+          if [ -d macos ]; then mv macos/* test-packages; fi
           cat amd64/SHA256SUMS arm64/SHA256SUMS <(sha256sum milena-*.tgz) <(cd test-packages && sha256sum -- *) >SHA256SUMS
           pages=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "Milena ${GITHUB_REF_NAME#v}" \

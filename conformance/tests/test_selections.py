@@ -35,4 +35,4 @@ class Selections(unittest.TestCase):
     def test_a_release_is_published_only_after_the_selection(self):
         before, publishing = workflow("release.yml").split("\n  test:\n")[1].split("\n  publish:\n")
         self.assertIn("run.py --selection", before)
-        self.assertIn("needs: [test, test-packages]", publishing)
+        self.assertIn("needs: [test, test-packages, macos]", publishing)

@@ -14,6 +14,10 @@ use serde_json::Value;
 use crate::command::{cargo_program, root};
 use crate::program::Program;
 
+/// The targets whose libraries the files name.
+pub(crate) const LINUX: &str = "x86_64-unknown-linux-gnu";
+const MACOS: &str = "aarch64-apple-darwin";
+
 /// The C library of the static program is not a package of cargo.
 const MUSL: &str = "\
 Copyright © 2005-2020 Rich Felker, et al.
@@ -66,7 +70,7 @@ fn write(program: Program) -> anyhow::Result<()> {
     let mut texts = BTreeMap::from(
         OTHER_TEXTS.map(|(name, text)| (text.trim_end().to_owned(), BTreeSet::from([name.to_owned()]))),
     );
-    for package in linked(program)? {
+    for package in linked(program, &[LINUX, MACOS])? {
         let name = package["name"].as_str().unwrap_or_default().to_owned();
         let manifest = package["manifest_path"].as_str().context("a package has a manifest")?;
         let mut files = Vec::new();
@@ -103,24 +107,17 @@ fn offers_apache(expression: &str) -> bool {
         && expression.split(" OR ").flat_map(|it| it.split('/')).any(|it| it == "Apache-2.0")
 }
 
-/// Other people's packages in the program, without those that only its build needs.
-pub(crate) fn linked(program: Program) -> anyhow::Result<Vec<Value>> {
-    const PLATFORM: &str = "x86_64-unknown-linux-gnu";
+/// Other people's packages in the program for these targets, without those that only its build needs.
+pub(crate) fn linked(program: Program, targets: &[&str]) -> anyhow::Result<Vec<Value>> {
+    let each = |option| Vec::from_iter(targets.iter().flat_map(|target| [option, *target]));
     // The graph of `cargo metadata` has the features of both programs at once.
-    let tree = [
-        "tree",
-        "--edges=normal,no-proc-macro",
-        "--prefix=none",
-        "--target",
-        PLATFORM,
-        "--package",
-        program.name(),
-    ];
-    let tree = ask_cargo(&[&tree, program.cargo_options()].concat())?;
+    let tree = ["tree", "--edges=normal,no-proc-macro", "--prefix=none", "--package", program.name()];
+    let tree = ask_cargo(&[&tree[..], &each("--target"), program.cargo_options()].concat())?;
     // Our own packages have their paths behind the version.
     let linked: BTreeSet<_> = tree.lines().filter_map(|line| line.split_once(" v")).collect();
-    let metadata =
-        ask_cargo(&["metadata", "--format-version=1", "--all-features", "--filter-platform", PLATFORM])?;
+    let metadata = ask_cargo(
+        &[&["metadata", "--format-version=1", "--all-features"][..], &each("--filter-platform")].concat(),
+    )?;
     let metadata: Value = serde_json::from_str(&metadata)?;
     let is_linked = |package: &&Value| {
         package["name"].as_str().zip(package["version"].as_str()).is_some_and(|it| linked.contains(&it))
@@ -169,7 +166,7 @@ fn every_linked_library_is_in_the_file_of_its_program() {
         let file = program.licences();
         let page = fs::read_to_string(root().join("packaging").join(file)).expect(file);
         let names: BTreeSet<&str> = page.lines().flat_map(|line| line.split(", ")).collect();
-        let packages = linked(program).expect("cargo knows them");
+        let packages = linked(program, &[LINUX, MACOS]).expect("cargo knows them");
         assert!(packages.len() > 50, "{}", packages.len());
         let of_packages = packages.iter().map(|package| package["name"].as_str().expect("it has one"));
         for name in of_packages.chain(OTHERS_UNDER_APACHE).chain(OTHER_TEXTS.map(|(name, _)| name)) {

@@ -16,7 +16,8 @@ pub fn of(release: &Release) -> anyhow::Result<Vec<u8>> {
     let (mut components, mut dependencies) = (BTreeMap::new(), Vec::new());
     let worker = release.worker.as_ref().map(|worker| (Program::Worker, &worker.program));
     for (program, bytes) in [(Program::Milena, &release.binary)].into_iter().chain(worker) {
-        let libraries = BTreeMap::from_iter(licenses::linked(program)?.iter().map(library));
+        let libraries =
+            BTreeMap::from_iter(licenses::linked(program, &[licenses::LINUX])?.iter().map(library));
         dependencies.push(json!({ "ref": program.name(), "dependsOn": Vec::from_iter(libraries.keys()) }));
         components.extend(libraries);
         let hashes = [json!({ "alg": "SHA-256", "content": sha256(bytes) })];

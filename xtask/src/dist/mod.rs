@@ -34,6 +34,7 @@ mod kafka_commands;
 mod kafka_image;
 mod limits;
 mod oci;
+mod platform;
 mod portable;
 mod share;
 mod tar;
@@ -217,7 +218,6 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         let out = out.join("test-packages");
         test_packages::build(&test_packages::Options {
             binary: program,
-            architecture,
             out: out.clone(),
             only: Vec::new(),
         })?;

@@ -8,7 +8,7 @@ use anyhow::Context;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
-use super::architecture::Architecture;
+use super::platform::{PLATFORMS, Platform};
 use super::{read, share};
 use crate::command::{root, run};
 use crate::program::Program;
@@ -20,12 +20,9 @@ const PLACEHOLDER: &str = "0.0.0";
 /// What to package.
 #[derive(Args)]
 pub struct Options {
-    /// The milena binary. A milena-connect beside it is packaged for Python and JavaScript, too.
+    /// The milena binary, which decides the platform. A milena-connect beside it is packaged for Python and JavaScript, too.
     #[arg(long, value_name = "FILE")]
     pub binary: PathBuf,
-    /// The processor of the binaries.
-    #[arg(long, value_enum, default_value_t)]
-    pub architecture: Architecture,
     /// The directory for the packages.
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
@@ -50,13 +47,15 @@ pub enum Language {
 pub fn build(options: &Options) -> anyhow::Result<()> {
     let out = std::path::absolute(&options.out)?;
     let stage = out.join("stage");
+    let platform =
+        Platform::of(&read(&options.binary)?).with_context(|| options.binary.display().to_string())?;
     for language in
         Language::value_variants().iter().filter(|it| options.only.is_empty() || options.only.contains(it))
     {
         if stage.exists() {
             fs::remove_dir_all(&stage)?;
         }
-        let package = Package { options, out: &out, stage: &stage };
+        let package = Package { options, platform, out: &out, stage: &stage };
         match language {
             Language::Python => package.wheel(),
             Language::Javascript => package.npm_packages(),
@@ -69,6 +68,7 @@ pub fn build(options: &Options) -> anyhow::Result<()> {
 
 struct Package<'a> {
     options: &'a Options,
+    platform: &'a Platform,
     out: &'a Path,
     stage: &'a Path,
 }
@@ -78,9 +78,7 @@ impl Package<'_> {
         copy_sources("python", self.stage)?;
         set_version(&self.stage.join("pyproject.toml"))?;
         self.copy_programs(&self.stage.join("bin"), &self.stage.join("licenses"), true)?;
-        // A static binary runs with either C library.
-        let machine = self.options.architecture.machine();
-        let platform = format!("MILENA_WHEEL_PLATFORM=manylinux_2_17_{machine}.musllinux_1_2_{machine}");
+        let platform = format!("MILENA_WHEEL_PLATFORM={}", self.platform.wheel);
         let pip = ["python3", "-m", "pip", "wheel", "--quiet", "--no-deps", "--wheel-dir"];
         run("env", [[&*platform].as_slice(), &pip, &[text(self.out)?, text(self.stage)?]].concat())
     }
@@ -88,27 +86,22 @@ impl Package<'_> {
     /// The platform packages are optional peers: npm would download an optional dependency from any owner of its name.
     fn npm_packages(&self) -> anyhow::Result<()> {
         let (api, binaries) = (self.stage.join("api"), self.stage.join("binaries"));
-        let cpu = |architecture| match architecture {
-            Architecture::Amd64 => "x64",
-            Architecture::Arm64 => "arm64",
-        };
-        let name = |architecture| format!("milena-linux-{}", cpu(architecture));
         copy_sources("javascript", &api)?;
         share::write(&api.join("licenses/LICENSE"), &read(&root().join("LICENSE"))?)?;
         run("npm", ["ci", "--silent", "--ignore-scripts", "--prefix", text(&api)?])?;
         let mut manifest: Value = serde_json::from_slice(&read(&api.join("package.json"))?)?;
         manifest["version"] = VERSION.into();
-        for architecture in Architecture::value_variants() {
-            manifest["peerDependencies"][name(*architecture)] = VERSION.into();
-            manifest["peerDependenciesMeta"][name(*architecture)] = json!({ "optional": true });
+        for name in PLATFORMS.iter().map(Platform::npm_package) {
+            manifest["peerDependencies"][&name] = VERSION.into();
+            manifest["peerDependenciesMeta"][&name] = json!({ "optional": true });
         }
         share::write(&api.join("package.json"), &serde_json::to_vec_pretty(&manifest)?)?;
 
-        let architecture = self.options.architecture;
+        let (os, cpu) = self.platform.npm;
         self.copy_programs(&binaries.join("bin"), &binaries.join("licenses"), true)?;
         let manifest = json!({
-            "name": name(architecture), "version": VERSION, "description": "The binaries for the package milena",
-            "license": "Apache-2.0", "os": ["linux"], "cpu": [cpu(architecture)], "preferUnplugged": true,
+            "name": self.platform.npm_package(), "version": VERSION, "description": "The binaries for the package milena",
+            "license": "Apache-2.0", "os": [os], "cpu": [cpu], "preferUnplugged": true,
         });
         share::write(&binaries.join("package.json"), &serde_json::to_vec_pretty(&manifest)?)?;
         run("npm", ["pack", "--silent", "--pack-destination", text(self.out)?, text(&api)?, text(&binaries)?])
@@ -120,10 +113,9 @@ impl Package<'_> {
         set_version(&api.join("pom.xml"))?;
         share::write(&api.join("src/main/resources/META-INF/LICENSE"), &read(&root().join("LICENSE"))?)?;
         run("mvn", ["--quiet", "--batch-mode", "--file", text(&api)?, "package"])?;
-        let (name, platform) =
-            (format!("milena-testing-{VERSION}"), format!("linux-{}", self.options.architecture.machine()));
+        let (name, platform) = (format!("milena-testing-{VERSION}"), self.platform.jar);
         fs::copy(api.join(format!("target/{name}.jar")), self.out.join(format!("{name}.jar")))?;
-        self.copy_programs(&binaries.join("milena/bin").join(&platform), &binaries.join("META-INF"), false)?;
+        self.copy_programs(&binaries.join("milena/bin").join(platform), &binaries.join("META-INF"), false)?;
         let jar = self.out.join(format!("{name}-{platform}.jar"));
         run("jar", ["--create", "--file", text(&jar)?, "-C", text(&binaries)?, "."])
     }
