@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { Milena } from "milena";
+import { Milena, MilenaError } from "milena";
 import { pay } from "./payments.mjs";
 
 test("each method", async () => {
@@ -29,7 +29,28 @@ test("each method", async () => {
 
 test("the clock advances", async () => {
   await using milena = await Milena.start({ virtualClock: true });
-  await assert.doesNotReject(milena.advance(5000));
+  const start = await milena.nowMs();
+  await milena.advance(5000);
+  assert.equal((await milena.nowMs()) - start, 5000);
+});
+
+test("wrong options are rejected by name", async () => {
+  await using milena = await Milena.start();
+  const rule = await milena.on("Produce").loseRequest();
+  for (const [act, message] of [
+    [() => Milena.start({ node: 3 }), /start has no option node; its options are nodes,/],
+    [() => Milena.start({ virtual_clock: true }), /no option virtual_clock/],
+    [() => Milena.start(3), /start takes an object with nodes, .* but got 3/],
+    [() => Milena.start({ properties: new Map() }), /properties takes an object/],
+    [() => milena.createTopic("a", { numPartitions: 3 }), /no option numPartitions/],
+    [() => milena.createTopic("a", 3), /createTopic takes an object/],
+    [() => milena.records("a", 2), /records takes an object/],
+    [() => milena.records("a", { count: 1, timeout: 100 }), /no option timeout;/],
+    [async () => milena.on("Produce", 2), /on takes an object/],
+    [() => rule.wait(100), /wait takes an object/],
+  ]) {
+    await assert.rejects(act, { name: "TypeError", message });
+  }
 });
 
 test("a failed start says why", async (t) => {
@@ -37,6 +58,10 @@ test("a failed start says why", async (t) => {
   t.after(() => delete process.env.MILENA_BINARY);
   process.env.MILENA_BINARY = "/no/such/file";
   await assert.rejects(Milena.start(), /\/no\/such\/file/);
+  process.env.MILENA_BINARY = "echo";
+  await assert.rejects(Milena.start(), /echo printed "start/);
+  process.env.MILENA_BINARY = "true";
+  await assert.rejects(Milena.start(), (error) => error instanceof MilenaError && error.message.startsWith("true did not start"));
 });
 
 test("the command is installed", () => {

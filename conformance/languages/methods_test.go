@@ -33,12 +33,38 @@ func TestEachMethod(t *testing.T) {
 	milena.CreateTopic(milenatest.Topic{Name: "payments"})
 }
 
+func TestTestsShareACluster(t *testing.T) {
+	shared, err := milenatest.Launch(milenatest.VirtualClock())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := shared.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	start, rule := shared.Now(), shared.On("Produce").LoseRequest()
+	shared.Advance(time.Second)
+	for _, topic := range []string{"first", "second"} {
+		t.Run(topic, func(t *testing.T) {
+			t.Parallel()
+			fails(t, topic, func(t testing.TB) { shared.For(t).Records(topic) })
+			fails(t, "", func(t testing.TB) { rule.For(t).Wait(0) })
+			if passed := shared.For(t).Now().Sub(start); passed != time.Second {
+				t.Error(passed)
+			}
+		})
+	}
+}
+
 func TestFailuresSayWhy(t *testing.T) {
 	fails(t, "a/b c", func(t testing.TB) { milenatest.Start(t).Rebalance("a/b c") })
 	fails(t, "31 days", func(t testing.TB) { milenatest.Start(t, milenatest.VirtualClock()).Advance(1000 * time.Hour) })
 	fails(t, "did you mean num.partitions", func(t testing.TB) { milenatest.Start(t, milenatest.Property("num.partition", 1)) })
-	t.Setenv("MILENA_BINARY", "/no/such/file")
-	fails(t, "/no/such/file", func(t testing.TB) { milenatest.Start(t) })
+	for binary, words := range map[string]string{"/no/such/file": "/no/such/file", "echo": `echo printed "start`, "true": "true did not start"} {
+		t.Setenv("MILENA_BINARY", binary)
+		fails(t, words, func(t testing.TB) { milenatest.Start(t) })
+	}
 }
 
 type failing struct {
@@ -57,7 +83,7 @@ func fails(t *testing.T, words string, act func(testing.TB)) {
 		defer close(message)
 		act(failing{t, message})
 	}()
-	if found := <-message; !strings.Contains(found, words) {
+	if found, hasFailed := <-message; !hasFailed || !strings.Contains(found, words) {
 		t.Errorf("%q lacks %q", found, words)
 	}
 }

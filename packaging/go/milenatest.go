@@ -1,7 +1,8 @@
 // Package milenatest starts a Kafka-compatible cluster for a test in milliseconds, and makes it fail on command.
 //
 // It runs the binary that MILENA_BINARY names, or else milena from the PATH. An error fails the test with
-// [testing.TB.Fatal], so call the methods from the goroutine of the test that started the cluster.
+// [testing.TB.Fatal], so call the methods from the goroutine of the test that started the cluster. Another test,
+// such as a subtest, uses [Cluster.For].
 package milenatest
 
 import (
@@ -15,11 +16,23 @@ import (
 
 // Cluster is a running cluster, with its data in memory.
 type Cluster struct {
-	t       testing.TB
+	t       reporter
 	process *process
 }
 
-// Option configures the cluster of [Start].
+// reporter is the part of [testing.TB] that receives errors.
+type reporter interface {
+	Helper()
+	Fatal(args ...any)
+}
+
+// noTest is the reporter of a cluster from [Launch].
+type noTest struct{}
+
+func (noTest) Helper()           {}
+func (noTest) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
+
+// Option configures the cluster of [Start] or [Launch].
 type Option struct{ flag string }
 
 // Nodes sets the number of nodes. Their ids start at 1, and node 1 is the controller.
@@ -73,24 +86,40 @@ type Header struct {
 // Start starts a cluster on free ports, and ends it with the test. A failed test shows the log of the nodes.
 func Start(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
+	cluster, err := Launch(options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		log := cluster.Log()
+		if err := cluster.Close(); err != nil {
+			t.Error(err)
+		} else if t.Failed() {
+			t.Logf("milena log:\n%s", log)
+		}
+	})
+	return cluster.For(t)
+}
+
+// Launch starts a cluster outside a test, such as in TestMain. It runs until [Cluster.Close] or the end of this process.
+// Its methods panic at an error, so tests use it through [Cluster.For].
+func Launch(options ...Option) (*Cluster, error) {
 	var flags []string
 	for _, option := range options {
 		flags = append(flags, option.flag)
 	}
 	process, err := startProcess(flags)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
-	t.Cleanup(func() {
-		log := process.log()
-		if err := process.close(); err != nil {
-			t.Error(err)
-		} else if t.Failed() {
-			t.Logf("milena log:\n%s", log)
-		}
-	})
-	return &Cluster{t, process}
+	return &Cluster{noTest{}, process}, nil
 }
+
+// For returns the same cluster, whose errors fail t. The cluster does not end with t.
+func (c *Cluster) For(t testing.TB) *Cluster { return &Cluster{t, c.process} }
+
+// Close ends a cluster from [Launch]. It returns an error if the process has crashed.
+func (c *Cluster) Close() error { return c.process.close() }
 
 // Brokers returns the address of each node.
 func (c *Cluster) Brokers() []string { return strings.Split(c.BootstrapServers(), ",") }
@@ -183,6 +212,16 @@ func (c *Cluster) FenceProducers(topic string) int {
 	var result struct{ Fenced int }
 	c.call(http.MethodPost, "/topics/"+url.PathEscape(topic)+"/fence-producers", nil, &result)
 	return result.Fenced
+}
+
+// Now returns the cluster's time. With a virtual clock, use it as the timestamp of new records.
+func (c *Cluster) Now() time.Time {
+	c.t.Helper()
+	var cluster struct {
+		NowMs int64 `json:"now_ms"`
+	}
+	c.call(http.MethodGet, "/cluster", nil, &cluster)
+	return time.UnixMilli(cluster.NowMs)
 }
 
 // Advance advances the virtual clock, and runs everything that is due in that time.

@@ -47,6 +47,8 @@ func startProcess(options []string) (*process, error) {
 		client: http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
 	}
 	p.command.Stderr = logFile
+	// In its own process group, the cluster does not receive Ctrl-C, and still serves the test's cleanup.
+	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	output, err := p.command.StdoutPipe()
 	if err == nil {
 		err = p.command.Start()
@@ -61,8 +63,12 @@ func startProcess(options []string) (*process, error) {
 		_ = p.command.Wait()
 		close(p.ended)
 	}()
-	if json.Unmarshal(line, &p.addresses) != nil {
-		failure := p.failure("milena did not start")
+	if json.Unmarshal(line, &p.addresses) != nil || p.addresses["control"] == "" {
+		problem := "did not start"
+		if text := bytes.TrimSpace(line); len(text) > 0 {
+			problem = fmt.Sprintf("printed %q instead of its addresses", text)
+		}
+		failure := p.failure(p.command.Path + " " + problem)
 		_ = p.close()
 		return nil, failure
 	}
@@ -114,7 +120,9 @@ func (p *process) close() error {
 	_ = p.command.Process.Signal(syscall.SIGTERM)
 	overdue := time.AfterFunc(stopTime, func() { _ = p.command.Process.Kill() })
 	<-p.ended
-	overdue.Stop()
+	if !overdue.Stop() {
+		return fmt.Errorf("milena did not stop within %v, and was killed. Its log:\n%s", stopTime, p.log())
+	}
 	if !p.command.ProcessState.Success() {
 		return p.failure("milena has crashed")
 	}

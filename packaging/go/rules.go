@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"testing"
 	"time"
 )
 
@@ -70,6 +71,9 @@ func (r Requests) activate(action string) *Rule {
 	r.cluster.call(http.MethodPost, "/rules", r.with("action", action).selection, &rule)
 	return &Rule{r.cluster, fmt.Sprintf("/rules/%d", rule.ID)}
 }
+
+// For returns the same rule, whose errors fail t.
+func (r *Rule) For(t testing.TB) *Rule { return &Rule{r.cluster.For(t), r.path} }
 
 // Hits returns the number of requests that the rule has applied to.
 func (r *Rule) Hits() int {

@@ -18,6 +18,7 @@ MILENA_ONLY = "tests a page of Milena's manual"
 PAGE = kafka.HERE.parent / "docs/testing.md"
 NEEDED = kafka.HERE / "languages"
 VITEST = "vitest@5.1.2"
+JEST = "jest@30.5.2"
 
 
 def run(world):
@@ -57,15 +58,18 @@ def in_python(directory, files):
     python = directory / "environment/bin/python"
     in_directory(directory, sys.executable, "-m", "venv", "environment")
     in_directory(directory, python, "-m", "pip", "install", "--quiet", "-r", NEEDED / "requirements.txt", *files.glob("*.whl"))
+    in_directory(directory, python, "-m", "pip", "install", "--quiet", "--target", "environment/target", *files.glob("*.whl"))
     in_directory(directory, python, "-m", "pytest", "--quiet")
 
 
 def in_javascript(directory, files):
     for file in ("package.json", "package-lock.json"):
         shutil.copy(SOURCES / "kafkajs" / file, directory)
-    in_directory(directory, "npm", "install", "--ignore-scripts", VITEST, *files.glob("*.tgz"))
+    in_directory(directory, "npm", "install", "--ignore-scripts", VITEST, JEST, *files.glob("*.tgz"))
     in_directory(directory, "node", "--test", "payments.test.mjs", "methods.test.mjs")
     in_directory(directory, "npx", "vitest", "run", "retries")
+    shutil.copy(NEEDED / "jest.test.cjs", directory)
+    in_directory(directory, "npx", "jest", "jest.test.cjs")
 
 
 def in_java(directory, files):

@@ -1,12 +1,10 @@
-import { createRequire } from "node:module";
-
 /** The package with the binaries for this machine. */
 export const PLATFORM_PACKAGE = `milena-${process.platform}-${process.arch}`;
 
 /** The binary that MILENA_BINARY names, else the one in the platform's package. */
 export function findBinary(): string | undefined {
   try {
-    return process.env["MILENA_BINARY"] || createRequire(import.meta.url).resolve(`${PLATFORM_PACKAGE}/bin/milena`);
+    return process.env["MILENA_BINARY"] || require.resolve(`${PLATFORM_PACKAGE}/bin/milena`);
   } catch {
     return undefined;
   }

@@ -1,5 +1,6 @@
 // A Kafka-compatible cluster for tests, which starts in milliseconds and fails on command.
 
+import { checked, WAIT_MS } from "./options.js";
 import { Process } from "./process.js";
 import { Requests, type Selection } from "./rules.js";
 
@@ -56,8 +57,10 @@ export class Milena implements AsyncDisposable {
     this.brokers = this.bootstrapServers.split(",");
   }
 
-  static async start({ nodes = 1, properties = {}, registry, rest, virtualClock }: Options = {}): Promise<Milena> {
-    const overrides = Object.entries(properties).map(([key, value]) => `--override=${key}=${value}`);
+  static async start(options: Options = {}): Promise<Milena> {
+    checked("start", options, ["nodes", "properties", "registry", "rest", "virtualClock"]);
+    const { nodes = 1, properties = {}, registry, rest, virtualClock } = options;
+    const overrides = Object.entries(checked("properties", properties)).map(([key, value]) => `--override=${key}=${value}`);
     const flags = [registry && "--registry", rest && "--rest", virtualClock && "--virtual-clock"];
     return new Milena(await Process.start([`--nodes=${nodes}`, ...overrides, ...flags.filter((flag) => typeof flag === "string")]));
   }
@@ -69,11 +72,12 @@ export class Milena implements AsyncDisposable {
 
   /** Selects requests of a Kafka API, such as Produce. */
   on(api: string, selection: Selection = {}): Requests {
-    return new Requests(this.#process, api, selection);
+    return new Requests(this.#process, api, checked("on", selection, ["clientId", "nth", "times", "always"]));
   }
 
-  async createTopic(name: string, { partitions, replicationFactor, configs = {} }: TopicOptions = {}): Promise<void> {
-    const texts = Object.fromEntries(Object.entries(configs).map(([key, value]) => [key, String(value)]));
+  async createTopic(name: string, options: TopicOptions = {}): Promise<void> {
+    const { partitions, replicationFactor, configs = {} } = checked("createTopic", options, ["partitions", "replicationFactor", "configs"]);
+    const texts = Object.fromEntries(Object.entries(checked("configs", configs)).map(([key, value]) => [key, String(value)]));
     await this.#process.call("POST", "/topics", { name, partitions, replication_factor: replicationFactor, configs: texts });
   }
 
@@ -83,8 +87,9 @@ export class Milena implements AsyncDisposable {
     return partitions.map(({ in_sync_replicas, ...others }) => ({ ...others, inSyncReplicas: in_sync_replicas }));
   }
 
-  /** All committed records, by partition and offset. It waits for at least `count` of them, and rejects after the timeout. */
-  async records(topic: string, { count = 0, timeoutMs = 10_000 } = {}): Promise<KafkaRecord[]> {
+  /** All committed records, by partition and offset. It waits for at least `count` of them, and rejects after `timeoutMs` (4000). */
+  async records(topic: string, options: { count?: number; timeoutMs?: number } = {}): Promise<KafkaRecord[]> {
+    const { count = 0, timeoutMs = WAIT_MS } = checked("records", options, ["count", "timeoutMs"]);
     type Sent = Omit<KafkaRecord<string>, "timestampMs"> & { timestamp_ms: number };
     const path = `/topics/${encodeURIComponent(topic)}/records?count=${count}&timeout_ms=${timeoutMs}`;
     return (await this.#process.call<Sent[]>("GET", path)).map(({ timestamp_ms, key, value, headers, ...place }) => ({
@@ -127,6 +132,11 @@ export class Milena implements AsyncDisposable {
   /** Fences the idempotent producers that have written to a topic, and returns their number. */
   async fenceProducers(topic: string): Promise<number> {
     return (await this.#process.call<{ fenced: number }>("POST", `/topics/${encodeURIComponent(topic)}/fence-producers`)).fenced;
+  }
+
+  /** The cluster's time, in milliseconds since 1970. With a virtual clock, use it as the timestamp of new records. */
+  async nowMs(): Promise<number> {
+    return (await this.#process.call<{ now_ms: number }>("GET", "/cluster")).now_ms;
   }
 
   /** Advances the virtual clock, and runs everything that is due in that time. */

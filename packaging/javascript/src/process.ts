@@ -28,6 +28,15 @@ interface Addresses {
   rest?: string;
 }
 
+function addressesIn(line: string): Addresses | undefined {
+  try {
+    const printed = JSON.parse(line);
+    return printed.control ? printed : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 export class Process {
   addresses!: Addresses;
   readonly #child: ChildProcessByStdio<null, Readable, null>;
@@ -40,7 +49,8 @@ export class Process {
     this.#log = openSync(path, "wx+", 0o600);
     unlinkSync(path);
     const words = ["start", "--ephemeral", "--control", "--end-with-parent", ...options];
-    this.#child = spawn(binary, words, { stdio: ["ignore", "pipe", this.#log] }) as ChildProcessByStdio<null, Readable, null>;
+    // In its own process group, the cluster does not receive Ctrl-C, and still serves the test's cleanup.
+    this.#child = spawn(binary, words, { detached: true, stdio: ["ignore", "pipe", this.#log] }) as ChildProcessByStdio<null, Readable, null>;
     this.#exit = once(this.#child, "exit").then(
       ([code, signal]) => (signal ? `killed by ${signal}` : `exit code ${code}`),
       (error: Error) => `${error.message}; ${MISSING_BINARY}`,
@@ -52,14 +62,21 @@ export class Process {
     if (!binary) throw new MilenaError(`cannot find the milena binary; ${MISSING_BINARY}`);
     const started = new Process(binary, options);
     const lines = createInterface({ input: started.#child.stdout, signal: AbortSignal.timeout(START_MS) });
+    let problem = "did not start";
     for await (const line of lines) {
-      started.addresses = JSON.parse(line);
+      const addresses = addressesIn(line);
+      if (!addresses) {
+        problem = `printed "${line}" instead of its addresses`;
+        break;
+      }
+      started.addresses = addresses;
       // A cluster that nobody stops must not keep this process alive.
       started.#child.stdout.destroy();
       started.#child.unref();
       return started;
     }
-    const failure = await started.#failure("milena did not start");
+    started.#child.stdout.destroy();
+    const failure = await started.#failure(`${binary} ${problem}`);
     await started.#end();
     throw failure;
   }
@@ -88,18 +105,23 @@ export class Process {
 
   async stop(): Promise<void> {
     if (typeof this.#log === "string") return;
-    await this.#end();
+    if (!(await this.#end())) {
+      throw new MilenaError(`milena did not stop within ${STOP_MS / 1000} seconds, and was killed. Its log:\n${this.log}`);
+    }
     if (this.#child.exitCode !== 0) throw await this.#failure("milena has crashed");
   }
 
-  async #end(): Promise<void> {
+  /** Resolves to false if the process had to be killed. */
+  async #end(): Promise<boolean> {
     this.#child.ref();
     this.#child.kill();
-    if (!(await this.#exitWithin(STOP_MS))) this.#child.kill("SIGKILL");
+    const hasEnded = (await this.#exitWithin(STOP_MS)) !== undefined;
+    if (!hasEnded) this.#child.kill("SIGKILL");
     await this.#exit;
     const file = this.#log;
     this.#log = this.log;
     if (typeof file === "number") closeSync(file);
+    return hasEnded;
   }
 
   /** The timeout of a signal also runs while a test fakes timers. */

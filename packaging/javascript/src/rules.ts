@@ -1,5 +1,6 @@
 // Failure rules.
 
+import { checked, WAIT_MS } from "./options.js";
 import type { Process } from "./process.js";
 
 /** Which requests of an API a rule applies to: by default, the next one from any client. */
@@ -26,8 +27,9 @@ export class Rule implements AsyncDisposable {
     return (await this.#process.call<{ hits: number }>("GET", this.#path)).hits;
   }
 
-  /** Resolves when the rule has applied to a request, and rejects after the timeout. */
-  async wait({ timeoutMs = 10_000 } = {}): Promise<void> {
+  /** Resolves when the rule has applied to a request, and rejects after `timeoutMs` (4000). */
+  async wait(options: { timeoutMs?: number } = {}): Promise<void> {
+    const { timeoutMs = WAIT_MS } = checked("wait", options, ["timeoutMs"]);
     await this.#process.call("POST", `${this.#path}/wait?timeout_ms=${timeoutMs}`);
   }
 

@@ -2,12 +2,11 @@
 
 import base64
 import dataclasses
-import datetime
 import urllib.parse
 from collections.abc import Mapping
 from typing import Any, Self
 
-from milena._process import Process
+from milena._process import Duration, Process, milliseconds
 from milena._rules import Requests
 
 type Properties = Mapping[str, str | int | float | bool]
@@ -55,6 +54,11 @@ class Milena:
         """The last 64 KiB of the nodes' log."""
         return self._process.log
 
+    @property
+    def now_ms(self) -> int:
+        """The cluster's time, in milliseconds since 1970. With a virtual clock, use it as the timestamp of new records."""
+        return int(self._process.call("GET", "/cluster")["now_ms"])
+
     def on(
         self, api: str, *, client_id: str | None = None, nth: int | None = None, times: int | None = None, always: bool = False
     ) -> Requests:
@@ -71,9 +75,9 @@ class Milena:
     def partitions(self, topic: str) -> list[Partition]:
         return [Partition(**partition) for partition in self._process.call("GET", f"/topics/{_quoted(topic)}")["partitions"]]
 
-    def records(self, topic: str, count: int = 0, timeout: float = 10) -> list[Record]:
-        """All committed records, by partition and offset. It waits up to `timeout` seconds for at least `count` of them."""
-        path = f"/topics/{_quoted(topic)}/records?count={count}&timeout_ms={round(timeout * 1000)}"
+    def records(self, topic: str, count: int = 0, timeout: Duration = 10) -> list[Record]:
+        """All committed records, by partition and offset. It waits up to `timeout` (timedelta or seconds) for `count` of them."""
+        path = f"/topics/{_quoted(topic)}/records?count={count}&timeout_ms={milliseconds(timeout)}"
         return [_record(**record) for record in self._process.call("GET", path)]
 
     def stop_node(self, node: int) -> None:
@@ -102,9 +106,9 @@ class Milena:
         """Fences the idempotent producers that have written to a topic, and returns their number."""
         return int(self._process.call("POST", f"/topics/{_quoted(topic)}/fence-producers")["fenced"])
 
-    def advance(self, time: datetime.timedelta) -> None:
-        """Advances the virtual clock, and runs everything that is due in that time."""
-        self._process.call("POST", "/clock/advance", ms=time // datetime.timedelta(milliseconds=1))
+    def advance(self, time: Duration) -> None:
+        """Advances the virtual clock by a timedelta or seconds, and runs everything that is due in that time."""
+        self._process.call("POST", "/clock/advance", ms=milliseconds(time))
 
     def reset(self) -> None:
         """Replaces the cluster with an empty one at the same addresses."""

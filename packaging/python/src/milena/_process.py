@@ -1,6 +1,7 @@
 """The process of `milena start --control`, and requests to its control API."""
 
 import contextlib
+import datetime
 import http.client
 import importlib.metadata
 import json
@@ -16,9 +17,16 @@ START_SECONDS = 60
 STOP_SECONDS = 10
 LOG_BYTES_MAX = 64 << 10
 
+type Duration = datetime.timedelta | float
+
 
 class MilenaError(Exception):
     """The cluster rejected a request, did not start, or has crashed."""
+
+
+def milliseconds(duration: Duration) -> int:
+    """A number counts seconds."""
+    return round(1000 * (duration.total_seconds() if isinstance(duration, datetime.timedelta) else duration))
 
 
 def find_binary() -> str:
@@ -26,8 +34,10 @@ def find_binary() -> str:
     if named := os.environ.get("MILENA_BINARY"):
         return named
     with contextlib.suppress(importlib.metadata.PackageNotFoundError):
-        for file in importlib.metadata.files("milena") or []:
-            if file.name == "milena" and (path := pathlib.Path(file.locate())).is_file():
+        wheel = importlib.metadata.distribution("milena")
+        # `pip install --target` moves the binary into the target's bin, and does not update the list of files.
+        for file in ["bin/milena", *(str(it) for it in wheel.files or [] if it.name == "milena")]:
+            if (path := pathlib.Path(str(wheel.locate_file(file)))).is_file():
                 return str(path)
     return "milena"
 
@@ -37,7 +47,10 @@ class Process:
         command = [find_binary(), "start", "--ephemeral", "--control", "--end-with-parent", *options]
         self._log = tempfile.TemporaryFile()
         try:
-            self._child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log)
+            # In its own process group, the cluster does not receive Ctrl-C, and still serves the test's cleanup.
+            self._child = subprocess.Popen(
+                command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log, process_group=0
+            )
         except OSError as error:
             self._log.close()
             raise MilenaError(f"cannot run {command[0]}: {error.strerror}; set MILENA_BINARY to the milena binary") from error
@@ -45,11 +58,14 @@ class Process:
         with self._child.stdout as output, selectors.DefaultSelector() as selector:
             selector.register(output, selectors.EVENT_READ)
             line = output.readline() if selector.select(START_SECONDS) else b""
-        if not line:
-            failure = self._failure("milena did not start")
-            self._end()
-            raise failure
-        self.addresses: dict[str, str] = json.loads(line)
+        with contextlib.suppress(ValueError):
+            if isinstance(printed := json.loads(line), dict) and "control" in printed:
+                self.addresses: dict[str, str] = printed
+                return
+        text = line.decode(errors="replace").strip()
+        failure = self._failure(f"{command[0]} " + (f'printed "{text}" instead of its addresses' if text else "did not start"))
+        self._end()
+        raise failure
 
     @property
     def log(self) -> str:
@@ -75,17 +91,24 @@ class Process:
         return content
 
     def close(self) -> None:
-        if not self._log.closed and self._end() != 0:
+        if self._log.closed:
+            return
+        if (status := self._end()) is None:
+            raise MilenaError(f"milena did not stop within {STOP_SECONDS} seconds, and was killed. Its log:\n{self.log}")
+        if status != 0:
             raise self._failure("milena has crashed")
 
-    def _end(self) -> int:
+    def _end(self) -> int | None:
+        """Returns the exit status, or None if the process had to be killed."""
         self._child.terminate()
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._child.wait(STOP_SECONDS)
+        status = self._child.returncode
         self._child.kill()
+        self._child.wait()
         self._last_log = self.log
         self._log.close()
-        return self._child.wait()
+        return status
 
     def _failure(self, reason: str) -> MilenaError:
         # A process closes its sockets a moment before it has ended.

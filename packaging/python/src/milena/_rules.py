@@ -2,7 +2,7 @@
 
 from typing import Self
 
-from milena._process import Process
+from milena._process import Duration, Process, milliseconds
 
 
 class Rule:
@@ -16,9 +16,9 @@ class Rule:
         """The number of requests that the rule has applied to."""
         return int(self._process.call("GET", self._path)["hits"])
 
-    def wait(self, timeout: float = 10) -> None:
-        """Waits until the rule has applied to a request, and raises MilenaError after `timeout` seconds."""
-        self._process.call("POST", f"{self._path}/wait?timeout_ms={round(timeout * 1000)}")
+    def wait(self, timeout: Duration = 10) -> None:
+        """Waits until the rule has applied to a request, and raises MilenaError after `timeout` (a timedelta or seconds)."""
+        self._process.call("POST", f"{self._path}/wait?timeout_ms={milliseconds(timeout)}")
 
     def remove(self) -> None:
         """Ends the rule, and releases the responses that it holds."""

@@ -16,7 +16,9 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture
 def milena(request: pytest.FixtureRequest) -> Iterator[Milena]:
     """A new cluster for this test. Set its options with `@pytest.mark.milena(nodes=3)`."""
-    markers = reversed(list(request.node.iter_markers("milena")))
+    markers = list(request.node.iter_markers("milena"))[::-1]
+    if unnamed := [value for marker in markers for value in marker.args]:
+        raise TypeError(f"pytest.mark.milena takes only keyword arguments, such as nodes=3, but got {unnamed[0]!r}")
     with Milena(**{key: value for marker in markers for key, value in marker.kwargs.items()}) as cluster:
         request.node.stash[_CLUSTER] = cluster
         yield cluster

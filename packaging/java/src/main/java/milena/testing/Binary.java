@@ -10,6 +10,9 @@ import java.util.Locale;
 
 /** Finds the milena binary. */
 final class Binary {
+    /** The copy that this JVM uses if it cannot write the cache. */
+    private static Path temporary;
+
     private Binary() {}
 
     /** The classifier of the jar with the binary for this machine, such as {@code linux-x86_64}. */
@@ -28,16 +31,42 @@ final class Binary {
         return resource != null && resource.openConnection() instanceof JarURLConnection jar ? unpacked(jar).toString() : "milena";
     }
 
-    /** The copy in the user's cache. A rename publishes it, because several JVMs may start at the same time. */
-    private static Path unpacked(JarURLConnection jar) throws IOException {
+    /** The copy in the user's cache, else one in a private temporary directory. */
+    private static Path unpacked(JarURLConnection jar) {
+        try {
+            return temporary != null ? temporary : unpack(jar, cacheDirectory(jar));
+        } catch (IOException inCache) {
+            try {
+                Path directory = Files.createTempDirectory("milena-bin-");
+                directory.toFile().deleteOnExit();
+                temporary = unpack(jar, directory);
+                temporary.toFile().deleteOnExit();
+                return temporary;
+            } catch (IOException error) {
+                String remedy = "set XDG_CACHE_HOME to a writable directory, or set MILENA_BINARY";
+                throw new MilenaException("cannot unpack milena (" + inCache + ", and " + error + "); " + remedy, error);
+            }
+        }
+    }
+
+    private static Path cacheDirectory(JarURLConnection jar) throws IOException {
         String cache = System.getenv("XDG_CACHE_HOME");
         Path root = cache == null || cache.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(cache);
+        // The home of a user without an account is "?".
+        if (!root.isAbsolute()) {
+            throw new IOException(root + " is not an absolute path");
+        }
         var entry = jar.getJarEntry();
-        Path binary = root.resolve("milena", "%x-%x".formatted(entry.getSize(), entry.getCrc()), "milena");
-        if (Files.isExecutable(binary) && Files.size(binary) == entry.getSize()) {
+        return root.resolve("milena", "%x-%x".formatted(entry.getSize(), entry.getCrc()));
+    }
+
+    /** A rename publishes the copy, because several JVMs may start at the same time. */
+    private static Path unpack(JarURLConnection jar, Path directory) throws IOException {
+        Path binary = directory.resolve("milena");
+        if (Files.isExecutable(binary) && Files.size(binary) == jar.getJarEntry().getSize()) {
             return binary;
         }
-        Path partial = Files.createTempFile(Files.createDirectories(binary.getParent()), "partial", "");
+        Path partial = Files.createTempFile(Files.createDirectories(directory), "partial", "");
         try (var content = jar.getInputStream()) {
             Files.copy(content, partial, StandardCopyOption.REPLACE_EXISTING);
             Files.setPosixFilePermissions(partial, PosixFilePermissions.fromString("rwx------"));

@@ -14,7 +14,10 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 
 /** The process of {@code milena start --control}, and requests to its control API. */
 final class ControlledProcess {
@@ -29,8 +32,10 @@ final class ControlledProcess {
     private volatile boolean isClosed;
 
     ControlledProcess(List<String> options) {
+        String binary;
         try {
-            var command = new ArrayList<>(List.of(Binary.find(), "start", "--ephemeral", "--control", "--end-with-parent"));
+            binary = Binary.find();
+            var command = new ArrayList<>(List.of(binary, "start", "--ephemeral", "--control", "--end-with-parent"));
             command.addAll(options);
             child = new ProcessBuilder(command).start();
         } catch (IOException error) {
@@ -41,9 +46,8 @@ final class ControlledProcess {
         var line = new CompletableFuture<String>();
         inBackground(() -> line.complete(child.inputReader(UTF_8).lines().findFirst().orElse("")));
         try {
-            addresses = JsonParser.object().from(line.completeOnTimeout("", START_SECONDS, SECONDS).join());
-        } catch (JsonParserException _) {
-            var failure = failure("milena did not start", null);
+            addresses = addressesIn(interruptibly(line.completeOnTimeout("", START_SECONDS, SECONDS)::get), binary);
+        } catch (MilenaException failure) {
             child.destroyForcibly();
             throw failure;
         }
@@ -62,6 +66,10 @@ final class ControlledProcess {
         if (isClosed) {
             throw new MilenaException("the cluster is closed", null);
         }
+        return interruptibly(() -> exchange(method, path, body));
+    }
+
+    private Object exchange(String method, String path, Map<String, ?> body) {
         try {
             var connection = (HttpURLConnection) URI.create(address("control") + "/v1" + path).toURL().openConnection(Proxy.NO_PROXY);
             connection.setRequestMethod(method);
@@ -92,11 +100,25 @@ final class ControlledProcess {
         isClosed = true;
         // Unlike the method of the process, this one leaves the log open.
         child.toHandle().destroy();
-        if (!endsWithin(STOP_SECONDS) || child.exitValue() != 0) {
-            var failure = failure("milena has crashed", null);
+        if (!endsWithin(STOP_SECONDS)) {
             child.destroyForcibly();
-            throw failure;
+            throw new MilenaException("milena did not stop within " + STOP_SECONDS + " seconds, and was killed. Its log:\n" + log, null);
         }
+        if (child.exitValue() != 0) {
+            throw failure("milena has crashed", null);
+        }
+    }
+
+    private JsonObject addressesIn(String line, String binary) {
+        JsonParserException cause = null;
+        try {
+            if (JsonParser.any().from(line) instanceof JsonObject printed && printed.has("control")) {
+                return printed;
+            }
+        } catch (JsonParserException error) {
+            cause = line.isEmpty() ? null : error;
+        }
+        throw failure(binary + (line.isEmpty() ? " did not start" : " printed \"" + line + "\" instead of its addresses"), cause);
     }
 
     private void append(String line) {
@@ -111,6 +133,22 @@ final class ControlledProcess {
         // A process closes its sockets a moment before it has ended.
         String exit = endsWithin(1) ? ", exit code " + child.exitValue() : "";
         return new MilenaException(reason + exit + ". Its log:\n" + log, cause);
+    }
+
+    /** Lets an interrupt, such as JUnit's timeout, end the work. Only a virtual thread can be interrupted while it reads a socket. */
+    private static <T> T interruptibly(Callable<T> work) {
+        var task = new FutureTask<>(work);
+        Thread.ofVirtual().name("milena").start(task);
+        try {
+            return task.get();
+        } catch (InterruptedException error) {
+            task.cancel(true);
+            Thread.currentThread().interrupt();
+            throw new MilenaException("interrupted while waiting for milena", error);
+        } catch (ExecutionException error) {
+            // A new exception has the caller's stack.
+            throw new MilenaException(error.getCause().getMessage(), error.getCause());
+        }
     }
 
     private static CompletableFuture<Void> inBackground(Runnable work) {

@@ -155,6 +155,11 @@ public final class Milena implements AutoCloseable {
         return post("/topics/" + segment(topic) + "/fence-producers").getInt("fenced");
     }
 
+    /** The cluster's time, in milliseconds since 1970. With a virtual clock, use it as the timestamp of new records. */
+    public long nowMs() {
+        return ((JsonObject) process.call("GET", "/cluster", Map.of())).getLong("now_ms");
+    }
+
     /** Advances the virtual clock, and runs everything that is due in that time. */
     public void advance(Duration time) {
         process.call("POST", "/clock/advance", Map.of("ms", time.toMillis()));

@@ -1,6 +1,5 @@
 package milena.testing;
 
-import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
@@ -51,7 +50,7 @@ final class MilenaExtension implements ParameterResolver, AfterTestExecutionCall
         var builder = Milena.builder().nodes(options.nodes()).properties(options.properties());
         Milena milena = builder.registry(options.registry()).rest(options.rest()).virtualClock(options.virtualClock()).start();
         try {
-            List.of(options.topics()).forEach(milena::createTopic);
+            Stream.of(options.topics()).distinct().forEach(milena::createTopic);
             return milena;
         } catch (MilenaException error) {
             try (milena) {

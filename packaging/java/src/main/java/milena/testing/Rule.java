@@ -29,9 +29,16 @@ public final class Rule implements AutoCloseable {
         process.call("DELETE", path, Map.of());
     }
 
-    /** The same as {@link #remove}. */
+    /** Like {@link #remove}, but it also works after an interrupt, so that a test's timeout leaves no rule in a shared cluster. */
     @Override
     public void close() {
-        remove();
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            remove();
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 }

@@ -3,6 +3,7 @@ package milena.testing.spring;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import milena.testing.Milena;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -36,9 +37,8 @@ final class MilenaCustomizerFactory implements ContextCustomizerFactory {
             beans.registerSingleton("milena", milena);
             // The first registration is the last to be destroyed, so the clients close before the cluster.
             beans.registerDisposableBean("milena", milena::close);
-            for (String topic : options.topics()) {
-                milena.createTopic(environment.resolveRequiredPlaceholders(topic), options.partitions(), Map.of());
-            }
+            var topics = Stream.of(options.topics()).map(environment::resolveRequiredPlaceholders).distinct();
+            topics.forEach(topic -> milena.createTopic(topic, options.partitions(), Map.of()));
             var properties = new HashMap<String, Object>();
             properties.put("spring.embedded.kafka.brokers", milena.bootstrapServers());
             properties.put(options.bootstrapServersProperty(), milena.bootstrapServers());
