@@ -115,6 +115,12 @@ def rules():
             equal((values(cluster, "a", "?count=5")[-1], producer.poll()), (b"held", None), "the record and the producer")
             call(cluster, "DELETE", rule)
             equal(producer.wait(30), 0, "the exit code of the producer")
+        with case("a transaction is committed once, although the response to its commit is lost"):
+            rules = [activate(api="AddPartitionsToTxn", action="respond_with", error="COORDINATOR_LOAD_IN_PROGRESS")]
+            rules.append(activate(api="EndTxn", action="lose_response"))
+            true(is_delivered(cluster, "a", "-X", "transactional.id=t"), "the transaction is committed")
+            equal([call(cluster, "GET", rule)["hits"] for rule in rules], [1, 1], "hits")
+            equal(len(values(cluster, "a", "?count=6")), 6, "records")
         with case("a rebalance reaches a consumer"):
             member = kcat.start(cluster, "-G", "g", "a", "-X", "heartbeat.interval.ms=100", stderr=subprocess.PIPE)
             true(any(b"assigned" in line for line in member.stderr), "the member has its partition")
@@ -130,12 +136,14 @@ def nodes():
         led = next(it["partition"] for it in partitions() if it["leader"] == 2)
         true(is_delivered(cluster, "a", "-p", led), "the first record is delivered")
         equal([it["running"] for it in call(cluster, "POST", "/nodes/2/kill")["nodes"]], [True, False, True], "the nodes")
+        equal(len(values(cluster, "a")), 1, "the records at the new leader")
         true(is_delivered(cluster, "a", "-p", led, *IDEMPOTENT), "the second record is delivered")
         call(cluster, "POST", "/nodes/2/start")
         processes.wait_until(lambda: len(partitions()[led]["in_sync_replicas"]) == 3, 60, "all in sync", pause=0.05)
         equal(len(values(cluster, "a")), 2, "the records")
         call(cluster, "POST", "/nodes/1/kill")
         true("node 1" in call(cluster, "GET", "/topics/a/records", 409)["error"], "the error names the missing leader")
+        true("the controller" in call(cluster, "POST", "/topics", 409, name="b")["error"], "the error names the controller")
     with case("a full disk rejects writes until it is freed"), started("--control") as cluster:
         call(cluster, "POST", "/topics", name="a")
         call(cluster, "PUT", "/nodes/1/disk", bytes_left=0)
@@ -173,6 +181,8 @@ def clock():
         with started("--control", "--virtual-clock") as cluster:
             call(cluster, "POST", "/topics", name="a", configs={"retention.ms": "600000"})
             true(is_delivered(cluster, "a"), "the record is delivered")
+            # It ends at the first empty fetch.
+            equal(kcat.consume(cluster, "a"), [b"record"], "the records that a consumer gets")
             before = call(cluster, "POST", "/clock/advance", ms=400_000)["now_ms"]
             equal(values(cluster, "a"), [b"record"], "the records")
             call(cluster, "POST", "/nodes/1/stop")

@@ -31,6 +31,11 @@ impl Problem {
         Self(StatusCode::GATEWAY_TIMEOUT, message.to_string())
     }
 
+    /// Whether waiting may help, as after a change of leader.
+    pub(crate) fn is_timeout(&self) -> bool {
+        self.0 == StatusCode::GATEWAY_TIMEOUT
+    }
+
     pub(crate) fn response(self) -> Response {
         Response::new(self.0, JSON, json!({ "error": self.1 }).to_string())
     }
@@ -55,6 +60,10 @@ impl From<ClientError> for Problem {
     fn from(error: ClientError) -> Self {
         match error.code() {
             Some(ErrorCode::UnknownTopicOrPartition) => Self::not_found(error),
+            Some(ErrorCode::OffsetNotAvailable) => Self::timed_out(format!(
+                "{error}: the new leader does not know yet what is committed; it needs min.insync.replicas running replicas"
+            )),
+            Some(ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch) => Self::timed_out(error),
             _ => Self::conflict(error),
         }
     }

@@ -41,7 +41,7 @@ pub(crate) fn read(call: &Call) -> Answer {
     let (mut read, ms) = (Read::default(), time.as_millis());
     let waiting = async {
         loop {
-            let is_last = wanted == 0 || Instant::now() >= end;
+            let is_last = Instant::now() >= end;
             match read.catch_up(call, &admin, topic).await {
                 _ if read.size_bytes > BYTES_MAX => {
                     return Err(Problem::conflict(format!(
@@ -54,7 +54,7 @@ pub(crate) fn read(call: &Call) -> Answer {
                         "{topic} has {count} of {wanted} records after {ms} ms"
                     )));
                 }
-                Err(problem) if is_last => return Err(problem),
+                Err(problem) if is_last || (wanted == 0 && !problem.is_timeout()) => return Err(problem),
                 _ => sleep(POLL_INTERVAL).await,
             }
         }

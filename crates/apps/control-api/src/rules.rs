@@ -1,7 +1,5 @@
 //! Failure rules for the requests of clients.
 
-use std::num::NonZeroU64;
-
 use embedded::{Api, ErrorCode, Scripted};
 use serde::Deserialize;
 use serde_json::json;
@@ -18,8 +16,8 @@ struct NewRule {
     /// For [`Action::RespondWith`].
     error: Option<String>,
     client_id: Option<String>,
-    nth: Option<NonZeroU64>,
-    times: Option<NonZeroU64>,
+    nth: Option<u64>,
+    times: Option<u64>,
     #[serde(default)]
     always: bool,
 }
@@ -35,13 +33,16 @@ enum Action {
 
 pub(crate) fn create(call: &Call) -> Answer {
     let rule: NewRule = call.body()?;
+    if [rule.nth, rule.times].contains(&Some(0)) {
+        return Err(Problem::malformed("nth and times must be at least 1"));
+    }
     let times = match (rule.times, rule.always) {
         (Some(_), true) => return Err(Problem::malformed("a rule has either times or always")),
         (None, true) => u64::MAX,
-        (times, false) => times.map_or(1, NonZeroU64::get),
+        (times, false) => times.unwrap_or(1),
     };
     let mut state = call.state();
-    let mut script = state.cluster.on(api(&rule.api)?).nth(rule.nth.map_or(1, NonZeroU64::get)).times(times);
+    let mut script = state.cluster.on(api(&rule.api)?).nth(rule.nth.unwrap_or(1)).times(times);
     if let Some(client_id) = rule.client_id {
         script = script.of_client(client_id);
     }

@@ -10,6 +10,8 @@ use serde_json::{Value, json};
 use crate::call::{Answer, Call, block_on};
 use crate::problem::Problem;
 
+const CONTROLLER: i32 = 1;
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Wanted {
@@ -25,7 +27,16 @@ pub(crate) fn create(call: &Call) -> Answer {
     let configs = Vec::from_iter(configs.unwrap_or_default());
     let (admin, topic) =
         (call.admin()?, NewTopic { name, partitions, replication_factor, configs, ..NewTopic::default() });
-    for created in block_on(admin.create_topics(std::slice::from_ref(&topic), Effect::Apply))?.into_values() {
+    let has_controller = || match call.state().cluster.node(CONTROLLER) {
+        Some(_) => Ok(()),
+        None => Err(Problem::conflict(
+            "node 1, the controller, is not running: it was stopped, or its disk has failed",
+        )),
+    };
+    has_controller()?;
+    let outcome = block_on(admin.create_topics(std::slice::from_ref(&topic), Effect::Apply));
+    has_controller()?;
+    for created in outcome?.into_values() {
         created?;
     }
     call.state().cluster.await_metadata();

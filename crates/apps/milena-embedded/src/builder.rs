@@ -27,7 +27,7 @@ pub struct Builder {
     cluster_id: Option<String>,
     first_producer_id: i64,
     /// The rules that the nodes of a cluster share.
-    cluster_rules: Rules,
+    cluster_rules: Option<Rules>,
 }
 
 #[derive(Clone, Debug)]
@@ -59,7 +59,7 @@ impl Default for Builder {
             time: Time::Real,
             cluster_id: None,
             first_producer_id: 0,
-            cluster_rules: Rules::default(),
+            cluster_rules: None,
         }
     }
 }
@@ -170,7 +170,7 @@ impl Builder {
         first_producer_id: i64,
         cluster_rules: Rules,
     ) -> Self {
-        Self { cluster_id, first_producer_id, cluster_rules, ..self }
+        Self { cluster_id, first_producer_id, cluster_rules: Some(cluster_rules), ..self }
     }
 
     pub(crate) fn data(&self) -> &Data {

@@ -47,7 +47,7 @@ pub enum ClusterError {
         count: usize,
     },
     /// A key whose value depends on the nodes.
-    #[error("{key} is set by the cluster")]
+    #[error("{key} is set by the cluster; remove it, and use the bootstrap address that the cluster reports")]
     Decided {
         /// As specified.
         key: &'static str,

@@ -26,7 +26,8 @@ pub(crate) struct Plan {
     pub(crate) environment: Environment,
     /// The start of the wall clock of a node with virtual time, in milliseconds since 1970.
     pub(crate) virtual_epoch_ms: Option<i64>,
-    pub(crate) cluster_rules: Rules,
+    /// `None` for a node that was started without a cluster.
+    pub(crate) cluster_rules: Option<Rules>,
 }
 
 /// How a node ends on request.
@@ -147,7 +148,10 @@ async fn live(
     };
     let rules = Rules::default();
     let script = rules.clone();
-    let scripted = move |handlers| ScriptedService::new(handlers, script, cluster_rules);
+    let has_short_fetches = time.is_some() && cluster_rules.is_some();
+    let scripted = move |handlers| {
+        ScriptedService::new(handlers, script, cluster_rules.unwrap_or_default(), has_short_fetches)
+    };
     let lived = match ServedNode::start_with(config, environment, Box::new(Silent), scripted).await {
         Err(error) => {
             ready(Err(error.into()));

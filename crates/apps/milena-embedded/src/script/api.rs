@@ -20,11 +20,15 @@ pub enum Api {
     InitProducerId,
     CreateTopics,
     DeleteTopics,
+    AddPartitionsToTxn,
+    AddOffsetsToTxn,
+    TxnOffsetCommit,
+    EndTxn,
 }
 
 impl Api {
     /// Every API for which there can be rules.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 18] = [
         Self::Produce,
         Self::Fetch,
         Self::ListOffsets,
@@ -39,6 +43,10 @@ impl Api {
         Self::InitProducerId,
         Self::CreateTopics,
         Self::DeleteTopics,
+        Self::AddPartitionsToTxn,
+        Self::AddOffsetsToTxn,
+        Self::TxnOffsetCommit,
+        Self::EndTxn,
     ];
 
     /// Its API key in a request's header.
@@ -58,6 +66,10 @@ impl Api {
             Self::InitProducerId => api::INIT_PRODUCER_ID,
             Self::CreateTopics => api::CREATE_TOPICS,
             Self::DeleteTopics => api::DELETE_TOPICS,
+            Self::AddPartitionsToTxn => api::ADD_PARTITIONS_TO_TXN,
+            Self::AddOffsetsToTxn => api::ADD_OFFSETS_TO_TXN,
+            Self::TxnOffsetCommit => api::TXN_OFFSET_COMMIT,
+            Self::EndTxn => api::END_TXN,
         }
     }
 }

@@ -4,10 +4,16 @@
 use handlers::exchange::{answer, decode};
 use net::{Answer, CloseReason, Request};
 use protocol::api;
+use protocol::messages::add_offsets_to_txn_response::AddOffsetsToTxnResponse;
+use protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnRequest;
+use protocol::messages::add_partitions_to_txn_response::{
+    AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResponse, AddPartitionsToTxnTopicResult,
+};
 use protocol::messages::create_topics_request::CreateTopicsRequest;
 use protocol::messages::create_topics_response::{CreatableTopicResult, CreateTopicsResponse};
 use protocol::messages::delete_topics_request::DeleteTopicsRequest;
 use protocol::messages::delete_topics_response::{DeletableTopicResult, DeleteTopicsResponse};
+use protocol::messages::end_txn_response::EndTxnResponse;
 use protocol::messages::fetch_response::FetchResponse;
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::find_coordinator_response::{Coordinator, FindCoordinatorResponse};
@@ -32,6 +38,10 @@ use protocol::messages::offset_fetch_response::{
 use protocol::messages::produce_request::ProduceRequest;
 use protocol::messages::produce_response::{PartitionProduceResponse, ProduceResponse, TopicProduceResponse};
 use protocol::messages::sync_group_response::SyncGroupResponse;
+use protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
+use protocol::messages::txn_offset_commit_response::{
+    TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
+};
 use types::ErrorCode;
 
 /// The response to `request` that only contains `error`.
@@ -72,6 +82,12 @@ pub(super) fn error_answer(request: &Request, error: ErrorCode) -> Result<Answer
         ),
         api::CREATE_TOPICS => answer(header, &create_topics(decode(request)?, error_code)),
         api::DELETE_TOPICS => answer(header, &delete_topics(decode(request)?, error_code)),
+        api::ADD_PARTITIONS_TO_TXN => answer(header, &add_partitions_to_txn(decode(request)?, error_code)),
+        api::ADD_OFFSETS_TO_TXN => {
+            answer(header, &AddOffsetsToTxnResponse { error_code, ..Default::default() })
+        }
+        api::TXN_OFFSET_COMMIT => answer(header, &txn_offset_commit(decode(request)?, error_code)),
+        api::END_TXN => answer(header, &EndTxnResponse { error_code, ..Default::default() }),
         key => Err(CloseReason::refused(format!("the script of a test has no error for API key {key}"))),
     }
 }
@@ -198,4 +214,38 @@ fn delete_topics(asked: DeleteTopicsRequest, error_code: i16) -> DeleteTopicsRes
         ..Default::default()
     });
     DeleteTopicsResponse { responses: responses.collect(), ..Default::default() }
+}
+
+/// Clients use the versions up to 3, whose errors are at the partitions.
+fn add_partitions_to_txn(asked: AddPartitionsToTxnRequest, error_code: i16) -> AddPartitionsToTxnResponse {
+    let partition = |partition_index| AddPartitionsToTxnPartitionResult {
+        partition_index,
+        partition_error_code: error_code,
+        ..Default::default()
+    };
+    let topics = asked.v3_and_below_topics.into_iter().map(|topic| AddPartitionsToTxnTopicResult {
+        name: topic.name,
+        results_by_partition: topic.partitions.into_iter().map(partition).collect(),
+        ..Default::default()
+    });
+    AddPartitionsToTxnResponse {
+        error_code,
+        results_by_topic_v3_and_below: topics.collect(),
+        ..Default::default()
+    }
+}
+
+fn txn_offset_commit(asked: TxnOffsetCommitRequest, error_code: i16) -> TxnOffsetCommitResponse {
+    let partition = |partition_index| TxnOffsetCommitResponsePartition {
+        partition_index,
+        error_code,
+        ..Default::default()
+    };
+    let topics = asked.topics.into_iter().map(|topic| TxnOffsetCommitResponseTopic {
+        name: topic.name,
+        topic_id: topic.topic_id,
+        partitions: topic.partitions.iter().map(|it| partition(it.partition_index)).collect(),
+        ..Default::default()
+    });
+    TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
 }

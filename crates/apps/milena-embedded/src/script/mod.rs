@@ -7,12 +7,14 @@
 //! | `service` | applies the rules, around the handlers |
 //! | `error_answer` | the response of a node that refuses a whole request |
 //! | `fences` | producers whose epoch is too old |
+//! | `short_fetch` | fetches that do not wait for a stopped clock |
 
 mod api;
 mod error_answer;
 mod fences;
 mod rule;
 mod service;
+mod short_fetch;
 
 pub use api::Api;
 pub use rule::{Held, Script, Scripted};

@@ -8,17 +8,24 @@ use types::ErrorCode;
 
 use super::error_answer::error_answer;
 use super::rule::{Action, Rules};
+use super::short_fetch;
 
 /// Passes requests to the handlers, unless a rule applies.
 pub(crate) struct ScriptedService {
     handlers: Handlers,
     rules: Rules,
     cluster_rules: Rules,
+    has_short_fetches: bool,
 }
 
 impl ScriptedService {
-    pub(crate) fn new(handlers: Handlers, rules: Rules, cluster_rules: Rules) -> Self {
-        Self { handlers, rules, cluster_rules }
+    pub(crate) fn new(
+        handlers: Handlers,
+        rules: Rules,
+        cluster_rules: Rules,
+        has_short_fetches: bool,
+    ) -> Self {
+        Self { handlers, rules, cluster_rules, has_short_fetches }
     }
 
     fn is_fenced(&self, request: &Request) -> bool {
@@ -43,7 +50,13 @@ impl Service for ScriptedService {
     }
 
     #[io::boxed]
-    async fn call(&self, request: Request) -> Answer {
+    async fn call(&self, mut request: Request) -> Answer {
+        if self.has_short_fetches {
+            request = match short_fetch::without_wait(request).await {
+                Ok(request) => request,
+                Err(reason) => return Answer::Close(reason),
+            };
+        }
         let header = &request.header;
         let of_cluster = || self.cluster_rules.strike(header);
         let act = match self.rules.strike(header).or_else(|| (!is_internal(header)).then(of_cluster)?) {
