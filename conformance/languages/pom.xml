@@ -53,12 +53,46 @@
       <version>4.2.1</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka-test</artifactId>
+      <version>4.2.1</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
   <build>
     <plugins>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration>
+              <test>*Test,!EmbeddedKafkaBrokerTest*,!WithoutSpringTest*</test>
+              <classpathDependencyExcludes>org.springframework.kafka:spring-kafka-test</classpathDependencyExcludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>with-spring-kafka-test</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <test>EmbeddedKafkaBrokerTest</test>
+            </configuration>
+          </execution>
+          <execution>
+            <id>without-spring</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <test>WithoutSpringTest</test>
+              <classpathDependencyExcludes>org.springframework*:*</classpathDependencyExcludes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -32,14 +32,15 @@ def run(world):
         for fence, test, own in (
             ("python", in_python, "test_methods.py"),
             ("js", in_javascript, "methods.test.mjs"),
-            ("java", in_java, "MethodsTest.java"),
+            ("java", in_java, "*Test.java"),
             ("go", in_go, "methods_test.go"),
         ):
             with case(f"the tests in {fence} pass, and the first one has at most ten lines"):
                 directory = place / fence
                 tests = directory / "src/test/java" if fence == "java" else directory
                 tests.mkdir(parents=True)
-                shutil.copy(NEEDED / own, tests)
+                for file in NEEDED.glob(own):
+                    shutil.copy(file, tests)
                 blocks = [(name, text) for language, name, text in examples if language == fence]
                 true(len(blocks) >= 3 and len(blocks[1][1].splitlines()) <= 10, f"the examples: {blocks}")
                 for name, text in blocks:

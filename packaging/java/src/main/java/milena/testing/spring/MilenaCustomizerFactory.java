@@ -1,10 +1,6 @@
 package milena.testing.spring;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
-import milena.testing.Milena;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
@@ -14,7 +10,7 @@ import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
-/** Implements {@link EmbeddedMilena}. Spring finds it in {@code spring.factories}. */
+/** Implements {@link EmbeddedMilena} for a Spring test context. Spring finds it in {@code spring.factories}. */
 final class MilenaCustomizerFactory implements ContextCustomizerFactory {
     @Override
     public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
@@ -27,23 +23,15 @@ final class MilenaCustomizerFactory implements ContextCustomizerFactory {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
             var environment = context.getEnvironment();
-            var builder = Milena.builder().nodes(options.count()).registry(options.registry());
-            builder.property("num.partitions", options.partitions());
-            for (String assignment : options.brokerProperties()) {
-                builder.properties(environment.resolveRequiredPlaceholders(assignment));
-            }
-            Milena milena = builder.start();
+            var cluster = new EmbeddedCluster(options, environment::resolveRequiredPlaceholders);
             var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
-            beans.registerSingleton("milena", milena);
+            beans.registerSingleton("milena", cluster.milena());
             // The first registration is the last to be destroyed, so the clients close before the cluster.
-            beans.registerDisposableBean("milena", milena::close);
-            var topics = Stream.of(options.topics()).map(environment::resolveRequiredPlaceholders).distinct();
-            topics.forEach(topic -> milena.createTopic(topic, options.partitions(), Map.of()));
-            var properties = new HashMap<String, Object>();
-            properties.put("spring.embedded.kafka.brokers", milena.bootstrapServers());
-            properties.put(options.bootstrapServersProperty(), milena.bootstrapServers());
-            milena.registryUrl().ifPresent(url -> properties.put("spring.kafka.properties.schema.registry.url", url));
-            environment.getPropertySources().addFirst(new MapPropertySource("milena", properties));
+            beans.registerDisposableBean("milena", cluster::close);
+            if (cluster.broker() != null) {
+                beans.registerSingleton("embeddedKafka", cluster.broker());
+            }
+            environment.getPropertySources().addFirst(new MapPropertySource("milena", cluster.properties()));
         }
     }
 }
