@@ -21,7 +21,7 @@ jobs:
     timeout-minutes: 150
     steps:
       # The suite dist packages again, and needs the same BusyBox.
-      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends busybox-static mold musl-tools
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends advancecomp busybox-static mold musl-tools
       - uses: actions/checkout@v6
         with:
           persist-credentials: false

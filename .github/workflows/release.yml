@@ -56,11 +56,14 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/languages
       - uses: actions/download-artifact@v8
+      - run: sudo apt-get install --yes advancecomp
       - run: |
           for architecture in amd64 arm64; do
             tar --extract --strip-components=1 --directory=$architecture --file $architecture/milena-*.tar.gz
-            cargo xtask test-packages --binary $architecture/milena --out test-packages
           done
+          # The size limits are those of x86-64.
+          cargo xtask test-packages --binary amd64/milena --out test-packages --release
+          cargo xtask test-packages --binary arm64/milena --out test-packages
       - uses: actions/upload-artifact@v7
         with:
           name: test-packages

@@ -11,7 +11,7 @@ runs:
     - shell: bash
       run: |
         sudo apt-get update
-        sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends busybox-static iproute2 kcat python3-qpid-proton krb5-admin-server \
+        sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends advancecomp busybox-static iproute2 kcat python3-qpid-proton krb5-admin-server \
           krb5-kdc krb5-user libfaketime libsasl2-modules-gssapi-mit libssl-dev mold musl-tools nftables postgresql prometheus redis-server runc xfsprogs
         sudo ln --symbolic "$MAMBA_ROOT_PREFIX/envs/stores/bin/weed" /usr/local/bin/
         sudo git config --system --add safe.directory '*'

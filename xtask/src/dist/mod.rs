@@ -12,7 +12,7 @@
 //! | `oci/` | an image from scratch, as a directory in the OCI image layout |
 //! | `milena-oci.tar` | the same as one file, for `docker load`, `podman load` or `skopeo copy oci-archive:…` |
 //! | `milena-shell-oci.tar` | an image with a shell and the commands of Kafka's images, for Testcontainers and compose files |
-//! | `test-packages/` | a wheel, npm packages, jars and a Go module; they need Python, Node.js, Java and Maven |
+//! | `test-packages/` | a wheel, npm packages, jars and a Go module; they need Python, advzip, Node.js, Java and Maven |
 //!
 //! With `--architecture arm64`, the files are in `target/dist-arm64`.
 //!
@@ -219,6 +219,7 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         test_packages::build(&test_packages::Options {
             binary: program,
             out: out.clone(),
+            release: has_limits,
             only: Vec::new(),
         })?;
         files.extend(fs::read_dir(out)?.flatten().map(|entry| entry.path()));

@@ -8,6 +8,7 @@ use anyhow::Context;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
+use super::limits::Limits;
 use super::platform::{PLATFORMS, Platform};
 use super::{read, share};
 use crate::command::{root, run};
@@ -26,6 +27,9 @@ pub struct Options {
     /// The directory for the packages.
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
+    /// Compress the wheel further with advzip (Debian's advancecomp), and reject one above its limit in weight.toml.
+    #[arg(long)]
+    pub release: bool,
     /// The languages, separated by commas [default: all].
     #[arg(long, value_enum, value_delimiter = ',')]
     pub only: Vec<Language>,
@@ -80,7 +84,13 @@ impl Package<'_> {
         self.copy_programs(&self.stage.join("bin"), &self.stage.join("licenses"), true)?;
         let platform = format!("MILENA_WHEEL_PLATFORM={}", self.platform.wheel);
         let pip = ["python3", "-m", "pip", "wheel", "--quiet", "--no-deps", "--wheel-dir"];
-        run("env", [[&*platform].as_slice(), &pip, &[text(self.out)?, text(self.stage)?]].concat())
+        run("env", [[&*platform].as_slice(), &pip, &[text(self.out)?, text(self.stage)?]].concat())?;
+        if self.options.release {
+            let wheel = self.out.join(format!("milena-{VERSION}-py3-none-{}.whl", self.platform.wheel));
+            run("advzip", ["--recompress", "--shrink-normal", "--quiet", text(&wheel)?])?;
+            Limits::read()?.check_wheel(fs::metadata(wheel)?.len())?;
+        }
+        Ok(())
     }
 
     /// The platform packages are optional peers: npm would download an optional dependency from any owner of its name.
