@@ -32,7 +32,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::CoordinatorNotAvailable => "no broker coordinates it now; retry",
         ErrorCode::NotCoordinator => "another broker is the coordinator now",
         ErrorCode::InvalidTopicException => {
-            "a name has up to 249 letters, digits, dots, hyphens and underscores; internal topics take no records"
+            "a name has up to 249 letters, digits, dots, hyphens and underscores, and must not collide with another; internal topics take no records"
         }
         ErrorCode::RecordListTooLarge => "the batch is larger than a segment of the topic",
         ErrorCode::NotEnoughReplicas => "fewer replicas are in sync than min.insync.replicas requires",
