@@ -11,7 +11,7 @@ from harness.costs.growth import pitching
 from harness.costs.growth.site import PLAIN, SECONDS, Site
 from harness.services.postgres import DATABASE, USER
 
-WARMING_ROUNDS_MAX = 6
+WARMING_ROUNDS_MAX = 15
 
 
 def run(site: Site, name: str, config: Mapping[str, str], is_done: Callable[[], bool]) -> Cost:
