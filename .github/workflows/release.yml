@@ -56,7 +56,8 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/languages
       - uses: actions/download-artifact@v8
-      - run: sudo apt-get install --yes advancecomp
+      - run: rustup toolchain install 1.100.1 --profile minimal && rustup default 1.100.1
+      - run: sudo apt-get update && sudo apt-get install --yes advancecomp
       - run: |
           for architecture in amd64 arm64; do
             tar --extract --strip-components=1 --directory=$architecture --file $architecture/milena-*.tar.gz
@@ -106,13 +107,17 @@ jobs:
       - name: packages
         run: |
           cargo xtask test-packages --binary target/dist/milena --out packages
-          mkdir binaries
-          cp target/dist/milena{,-connect} LICENSE packaging/licenses{,-connect}.txt binaries
-          tar -czf "packages/milena-${GITHUB_REF_NAME#v}-macos-aarch64.tar.gz" -C binaries .
+          name=milena-${GITHUB_REF_NAME#v}-macos-aarch64
+          mkdir "$name"
+          cp target/dist/milena{,-connect} LICENSE packaging/licenses{,-connect}.txt "$name"
+          tar -czf "packages/$name.tar.gz" "$name"
       - name: the wheel works
         run: |
           pip install --requirement conformance/languages/requirements.txt packages/*.whl
-          pytest conformance/languages/test_methods.py
+          mkdir check && cp conformance/languages/test_methods.py check
+          sed -n '/^# payments.py$/,/^```$/p' docs/testing.md | sed '$d' >check/payments.py
+          # These two need the environments that the suite `languages` creates.
+          pytest check -k 'not target_directory and not command_is_installed'
       - uses: actions/upload-artifact@v7
         with:
           name: macos
@@ -123,6 +128,8 @@ jobs:
 
   publish:
     needs: [test, test-packages, macos]
+    # Also if the job for macOS has timed out.
+    if: ${{ !cancelled() && needs.test.result == 'success' && needs.test-packages.result == 'success' }}
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -159,7 +159,8 @@ func (c *Cluster) Partitions(topic string) []Partition {
 // Records returns all committed records of a topic, by partition and offset.
 func (c *Cluster) Records(topic string) []Record {
 	c.t.Helper()
-	return c.AwaitRecords(topic, 0, 0)
+	// A new leader needs a moment to learn what is committed.
+	return c.AwaitRecords(topic, 0, 10*time.Second)
 }
 
 // AwaitRecords is [Cluster.Records], but waits for at least count records, and fails the test after the timeout.

@@ -114,7 +114,13 @@ impl Package<'_> {
             "license": "Apache-2.0", "os": [os], "cpu": [cpu], "preferUnplugged": true,
         });
         share::write(&binaries.join("package.json"), &serde_json::to_vec_pretty(&manifest)?)?;
-        run("npm", ["pack", "--silent", "--pack-destination", text(self.out)?, text(&api)?, text(&binaries)?])
+        run(
+            "npm",
+            ["pack", "--silent", "--pack-destination", text(self.out)?, text(&api)?, text(&binaries)?],
+        )?;
+        // In a release, the Helm chart has the name that npm chooses.
+        let file = |name: &str| self.out.join(format!("{name}-{VERSION}.tgz"));
+        Ok(fs::rename(file("milena"), file("milena-js"))?)
     }
 
     fn jars(&self) -> anyhow::Result<()> {

@@ -113,7 +113,8 @@ public final class Milena implements AutoCloseable {
 
     /** All committed records of a topic, by partition and offset. */
     public List<KafkaRecord> records(String topic) {
-        return records(topic, 0, Duration.ZERO);
+        // A new leader needs a moment to learn what is committed.
+        return records(topic, 0, Duration.ofSeconds(10));
     }
 
     /** Waits for at least {@code count} records, and throws after the timeout. */
