@@ -53,6 +53,7 @@ const NOT_RUN: &[&str] = &[
     "npm",
     "openssl",
     "pip",
+    "pipx",
     "sha256sum",
     "sudo",
     "systemctl",
