@@ -27,17 +27,18 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("group-coordinator", 2, &["types", "waits", "protocol", "coordinator"]),
     ("share-coordinator", 2, &["types", "waits", "protocol", "coordinator"]),
     ("transaction-coordinator", 2, &["types", "waits", "protocol", "coordinator"]),
-    ("metadata", 2, &["types", "protocol", "security"]),
+    ("metadata", 2, &["teams", "types", "protocol", "security"]),
     ("balance", 2, &["types", "config", "metadata"]),
     (
         "controller",
         2,
-        &["types", "protocol", "config", "security", "metadata", "balance", "backup", "linking"],
+        &["teams", "types", "protocol", "config", "security", "metadata", "balance", "backup", "linking"],
     ),
     ("security", 2, &["types", "java-pattern"]),
     ("audit", 2, &["types"]),
     ("audit-trail", 3, &["types", "audit", "io"]),
     ("quota", 2, &["types"]),
+    ("teams", 2, &["types", "protocol", "security"]),
     ("cel-filter", 2, &["types", "json-reader"]),
     ("event-rules", 2, &["types", "cel-filter", "json-reader"]),
     ("schemas", 2, &["types", "json-reader", "java-pattern"]),
@@ -46,7 +47,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("telemetry", 2, &["types", "config", "java-pattern"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("diskless", 2, &["types", "config", "metadata", "security"]),
-    ("backup", 2, &["types", "protocol", "config", "metadata", "replication", "tiering"]),
+    ("backup", 2, &["teams", "types", "protocol", "config", "metadata", "replication", "tiering"]),
     ("linking", 2, &["types", "record", "config", "security", "java-pattern"]),
     ("typed-json", 2, &["json-reader"]),
     ("topology", 2, &["types", "typed-json"]),
@@ -72,6 +73,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "controller-node",
         4,
         &[
+            "teams",
             "types",
             "protocol",
             "config",
@@ -89,6 +91,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "broker",
         4,
         &[
+            "teams",
             "types",
             "waits",
             "record",
@@ -139,6 +142,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "links",
         4,
         &[
+            "teams",
             "types",
             "record",
             "protocol",
@@ -159,6 +163,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "handlers",
         5,
         &[
+            "teams",
             "backup-service",
             "links",
             "metrics",
@@ -188,7 +193,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     (
         "milena-client",
         6,
-        &["types", "waits", "record", "protocol", "security", "io", "net", "client-security"],
+        &["teams", "types", "waits", "record", "protocol", "security", "io", "net", "client-security"],
     ),
     ("streams", 6, &["types", "record", "protocol", "metrics", "topology", "io", "state-store", "client"]),
     ("streams-registry", 6, &["types", "schemas", "topology", "io", "registry-client"]),
@@ -276,6 +281,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "operations",
         7,
         &[
+            "teams",
             "types",
             "waits",
             "config",
@@ -298,6 +304,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "commands",
         7,
         &[
+            "teams",
             "operations",
             "types",
             "waits",

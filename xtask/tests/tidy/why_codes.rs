@@ -8,7 +8,7 @@ const PAGE: &str = "docs/why.md";
 /// The files with the codes of waits.
 const WAITS: &str = "crates/model/waits/src/";
 /// The prefixes of codes, before the dot.
-const SUBJECTS: [&str; 3] = ["group", "partition", "transaction"];
+const SUBJECTS: [&str; 4] = ["group", "partition", "team", "transaction"];
 
 #[test]
 fn the_codes_of_waits_are_those_of_the_page() {

@@ -69,7 +69,9 @@ use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
+use protocol::private_messages::alter_teams_request::AlterTeamsRequest;
 use protocol::private_messages::backup_request::BackupRequest;
+use protocol::private_messages::describe_usage_request::DescribeUsageRequest;
 use protocol::private_messages::end_connections_request::EndConnectionsRequest;
 use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::restore_request::RestoreRequest;
@@ -189,6 +191,8 @@ calls! {
     WhyRequest,
     EndConnectionsRequest,
     LinkRequest,
+    AlterTeamsRequest,
+    DescribeUsageRequest,
 }
 
 /// Version 0 has the fields for task offsets, but brokers that know no later version make no use of them, and

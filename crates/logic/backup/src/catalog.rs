@@ -35,6 +35,7 @@ pub fn catalog_of(image: &MetadataImage, may_have_secrets: bool) -> Result<Catal
         let is_secret = match &record {
             MetadataRecord::AccessControlEntry(_) | MetadataRecord::ClientQuota(_) => false,
             MetadataRecord::UserScramCredential(_) => true,
+            MetadataRecord::Config(setting) if metadata::team_of_record(setting).is_some() => false,
             MetadataRecord::Config(setting) => match ConfigResourceType::from_id(setting.resource_type) {
                 ConfigResourceType::Group | ConfigResourceType::ClientMetrics => false,
                 // The settings of a single broker belong to its machine.
@@ -105,8 +106,16 @@ pub fn restored_records(
 }
 
 /// Divides records among requests to the controller. The credentials of a user stay together, because an existing user gets none.
+/// The settings of teams follow all prefixes, which create the teams.
 pub fn in_requests(records: &[MetadataRecord], records_max: usize) -> Vec<Vec<&MetadataRecord>> {
     let (mut units, mut users) = (Vec::new(), BTreeMap::<&str, Vec<_>>::new());
+    let mut records = Vec::from_iter(records);
+    records.sort_by_key(|record| match record {
+        MetadataRecord::Config(it) => {
+            metadata::team_of_record(it).map(|_| teams::Key::parse(&it.name) != Some(teams::Key::Prefix))
+        }
+        _ => None,
+    });
     for record in records {
         match record {
             MetadataRecord::UserScramCredential(it) => {

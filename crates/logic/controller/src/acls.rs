@@ -44,6 +44,7 @@ impl Controller {
     }
 
     /// Removes the ACLs that the filters take. Each filter names all that it takes, also those that another one removes, too.
+    /// A filter that takes an ACL of a team removes nothing.
     ///
     /// # Errors
     /// [`ControllerError::TooManyRecords`] refuses the request as a whole.
@@ -60,8 +61,12 @@ impl Controller {
                 outcomes.push(Err(ControllerError::InvalidRequest { reason }));
                 continue;
             }
-            let mut taken = Vec::new();
-            for (id, acl) in self.image().acls.matching(filter) {
+            let (matching, mut taken) = (self.image().acls.matching(filter), Vec::new());
+            if let Err(error) = matching.iter().try_for_each(|(_, acl)| self.check_not_of_team(acl)) {
+                outcomes.push(Err(error));
+                continue;
+            }
+            for (id, acl) in matching {
                 if removed.insert(id) {
                     records.add([RemoveAccessControlEntryRecord { id, ..Default::default() }.into()])?;
                 }

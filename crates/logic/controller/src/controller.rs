@@ -49,6 +49,8 @@ pub struct Controller {
     /// Offset of each broker's latest RegisterBrokerRecord: a broker that has read it knows its registration.
     pub(crate) registered_at: BTreeMap<NodeId, Offset>,
     pub(crate) token_index: TokenIndex,
+    /// Shared, because decisions clone the controller.
+    pub(crate) lessor: Arc<teams::leases::Lessor>,
     unclean_elections: u64,
 }
 
@@ -67,6 +69,7 @@ impl Controller {
             departures,
             registered_at,
             token_index,
+            lessor: Arc::default(),
             unclean_elections: 0,
         }
     }

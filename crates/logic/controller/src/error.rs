@@ -128,6 +128,17 @@ pub enum ControllerError {
     #[error("{reason}")]
     InvalidRequest { reason: String },
 
+    // Teams.
+    #[error("{0}")]
+    Team(#[from] teams::TeamError),
+    #[error("the limit {limit} of {team} is {value}: {found}")]
+    OverLimit { limit: &'static str, value: String, team: String, found: String },
+    #[error(
+        "an ACL of {principal} follows from team {team}: remove the member with `milena team set`, or end the sharing with \
+         `milena team unshare`"
+    )]
+    AclOfTeam { team: String, principal: String },
+
     // Users.
     #[error("the request changes the same credential twice")]
     DuplicateCredential,
@@ -244,8 +255,11 @@ impl ControllerError {
             | Self::NoRoomForPartitions { .. }
             | Self::TooManyRecords { .. }
             | Self::TooManyTokens
+            | Self::OverLimit { .. }
+            | Self::AclOfTeam { .. }
             | Self::LedgerInUse { .. } | Self::BeingRestored
             | Self::CoordinatorPartitionCount { .. } => ErrorCode::PolicyViolation,
+            Self::Team(error) => error.code(),
             Self::QuotaExceeded { .. } => ErrorCode::ThrottlingQuotaExceeded,
             Self::InvalidPartitionCount { .. }
             | Self::SamePartitionCount { .. }

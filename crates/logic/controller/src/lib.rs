@@ -31,6 +31,7 @@ mod protection;
 pub mod restore;
 pub mod scram;
 pub mod scram_users;
+mod teams;
 mod token_index;
 pub mod topics;
 pub mod update_features;

@@ -127,7 +127,14 @@ fn is_copied(settings: &LinkSettings, topics: &BTreeSet<&str>, groups: &BTreeSet
         ResourceType::Group => applies_to(acl, groups) || settings.groups.has(&acl.resource_name),
         _ => false,
     };
-    applies && settings.acls.iter().any(|rule| rule.matches(acl))
+    applies && settings.copies_acl(acl)
+}
+
+impl LinkSettings {
+    /// Whether `acls.include` chooses an ACL.
+    pub fn copies_acl(&self, acl: &Acl) -> bool {
+        self.acls.iter().any(|rule| rule.matches(acl))
+    }
 }
 
 fn applies_to(acl: &Acl, names: &BTreeSet<&str>) -> bool {

@@ -27,7 +27,7 @@ pub use image::{
     ConfigResourceType, ConfigsImage, ControllerRegistration, DelegationTokensImage, Endpoint, FeaturesImage,
     LeaderRecoveryState, LinksImage, MetadataImage, PartitionImage, ProducerIdsImage, Provenance,
     QuotaEntityMatch, ScramImage, SecurityProtocol, TopicChange, TopicImage, TopicsImage, VersionRange,
-    acl_of_record, acl_record,
+    acl_of_record, acl_record, team_of_record, team_records,
 };
 pub use image_loader::ImageLoader;
 pub use metadata_version::MetadataVersion;
@@ -39,6 +39,6 @@ pub use release_levels::{
 };
 pub use supported_features::{
     DISKLESS_FEATURE, LINKING_FEATURE, NO_REMOTE_STORAGE, OWN_FEATURES, SCHEMA_VALIDATION, STORAGE_FEATURES,
-    TIERING_FEATURE, brokers_without_schema_validation, supported_features,
+    TEAMS, TIERING_FEATURE, brokers_without_schema_validation, supported_features,
 };
 pub use user_groups::{GROUP_ACLS, group_features};

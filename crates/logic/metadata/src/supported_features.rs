@@ -40,6 +40,9 @@ pub const NO_REMOTE_STORAGE: &str = "milena.no.remote.storage";
 /// The feature by which a broker's registration says that the broker can validate schema ids. Its only level is 0, too.
 pub const SCHEMA_VALIDATION: &str = "milena.schema.validation";
 
+/// The feature by which a node's registration says that the node enforces the limits of teams. Its only level is 0, too.
+pub const TEAMS: &str = "milena.teams";
+
 /// The ids of the registered brokers that lack [`SCHEMA_VALIDATION`], as a list for messages; `None` if there are none.
 pub fn brokers_without_schema_validation(image: &MetadataImage) -> Option<String> {
     let lacking = image.cluster.brokers().filter(|it| !it.supported_features.contains_key(SCHEMA_VALIDATION));

@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 use security::GroupSource;
 use types::NodeId;
 
-use crate::{ClusterImage, VersionRange};
+use crate::{ClusterImage, TEAMS, VersionRange};
 
 /// The node knows ACLs for groups. Apache Kafka stores them, and applies them to nobody.
 pub const GROUP_ACLS: &str = "milena.group.acls";
 /// The node has a setting `milena.user.groups.*`.
 const USER_GROUPS: &str = "milena.user.groups";
 
-/// What a node with these settings `milena.user.groups.*` adds to the features of its registration.
+/// What a node with these settings `milena.user.groups.*` adds to the features of its registration. Every node also has [`TEAMS`].
 pub fn group_features(settings: &[&str]) -> Vec<(String, VersionRange)> {
-    let common: &[&str] = if settings.is_empty() { &[GROUP_ACLS] } else { &[GROUP_ACLS, USER_GROUPS] };
+    let common: &[&str] =
+        if settings.is_empty() { &[TEAMS, GROUP_ACLS] } else { &[TEAMS, GROUP_ACLS, USER_GROUPS] };
     common.iter().chain(settings).map(|name| ((*name).to_owned(), VersionRange { min: 0, max: 0 })).collect()
 }
 

@@ -9,13 +9,18 @@ use crate::schema_validation::SchemaValidation;
 use crate::topic_key::{TopicKey, shown};
 
 /// The topics in which brokers keep their own state.
-pub const INTERNAL_TOPICS: [&str; 4] =
-    ["__consumer_offsets", "__transaction_state", "__share_group_state", REMOTE_LOG_METADATA_TOPIC];
+pub const INTERNAL_TOPICS: [&str; 5] = [
+    "__consumer_offsets",
+    "__transaction_state",
+    "__share_group_state",
+    REMOTE_LOG_METADATA_TOPIC,
+    types::USAGE_TOPIC,
+];
 
 /// The topics in which the last record of each key counts.
 const COMPACTED: &[&str] = INTERNAL_TOPICS.split_at(2).0;
 /// The topics in which each record counts.
-const COMPLETE: &[&str] = INTERNAL_TOPICS.split_at(2).1;
+const COMPLETE: &[&str] = INTERNAL_TOPICS.split_at(4).0.split_at(2).1;
 
 /// What one key has to be in some internal topics.
 #[derive(Debug, PartialEq, Eq)]
@@ -111,7 +116,7 @@ mod tests {
             dynamic_broker: &settings(""),
         };
         let own = settings("remote.storage.enable=TRUE retention.ms=1 segment.ms=5");
-        for topic in INTERNAL_TOPICS {
+        for &topic in COMPACTED.iter().chain(COMPLETE) {
             let config = layers.resolve_topic(topic, &own);
             assert_eq!(config.retention(), Extent { bytes: -1, ms: -1 }, "{topic}");
             assert_eq!(config.cleanup_policy.compact, COMPACTED.contains(&topic), "{topic}");

@@ -126,5 +126,7 @@ codes! {
         Follow = 11,
         /// Stores the findings and the own groups of the link record in `Remembered`, so that they outlive the source and the coordinator.
         Remember = 12,
+        /// Creates, replaces and deletes the link's copies of teams, as in `Teams`.
+        Teams = 13,
     }
 }

@@ -43,6 +43,6 @@ pub use recent::Recent;
 pub use samples::{Sample, SampleWindows, Samples};
 pub use security_protocol::SecurityProtocol;
 pub use subject::topic_of_subject;
-pub use topic::{REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicName, TopicPartition};
+pub use topic::{REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicName, TopicPartition, USAGE_TOPIC};
 pub use transaction_version::TransactionVersion;
 pub use uuid::{ParseUuidError, Uuid};

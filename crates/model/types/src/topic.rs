@@ -8,6 +8,9 @@ use crate::{PartitionIndex, Uuid};
 /// The topic that lists the segments in remote storage (KIP-405).
 pub const REMOTE_LOG_METADATA_TOPIC: &str = "__remote_log_metadata";
 
+/// The topic in which brokers save what clients have written and read.
+pub const USAGE_TOPIC: &str = "__milena_usage";
+
 /// A topic's name; cheap to clone.
 pub type TopicName = Arc<str>;
 

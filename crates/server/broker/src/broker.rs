@@ -32,9 +32,11 @@ use crate::produce::ProduceService;
 use crate::replica_fetcher::ReplicaFetcherManager;
 use crate::replication_quotas::ReplicationQuotas;
 use crate::share_groups::{ShareGroups, ShareParts};
+use crate::teams::TeamLimits;
 use crate::tiered_storage::{LedgerTopic, TierContext, TieredStorage};
 use crate::transaction_verification::TransactionVerifier;
 use crate::txn_markers::TransactionMarkers;
+use crate::usage::Usage;
 use crate::{
     AppliedMetadata, BrokerSettings, ClientQuotas, ClientTelemetry, DynamicConfig, Peers, ProducerIds,
     Purgatory, TopicCreation, schemas_driver,
@@ -61,6 +63,8 @@ pub struct Broker {
     replica_fetchers: Arc<ReplicaFetcherManager>,
     peers: Arc<Peers>,
     client_quotas: Arc<ClientQuotas>,
+    team_limits: Arc<TeamLimits>,
+    usage: Arc<Usage>,
     client_telemetry: Arc<ClientTelemetry>,
     topic_creation: TopicCreation,
     lifecycle: Arc<BrokerLifecycle>,
@@ -169,6 +173,14 @@ impl Broker {
             Arc::new(GroupCoordinator::new(group_shards, partitions.clone(), &settings, ports.clone()));
         let (fetch, topic_creation) =
             (Arc::new(fetch), TopicCreation::new(controller.clone(), metadata.clone(), &settings));
+        let leaders = Leaders {
+            partitions: partitions.clone(),
+            produce: produce.clone(),
+            peers: peers.apart(),
+            client_id: "usage",
+        };
+        let usage = Arc::new(Usage::new(identity, leaders, topic_creation.clone()));
+        let team_limits = Arc::new(TeamLimits::new(partitions.clone(), controller.clone(), usage.clone()));
         let prune_interval = settings.share_coordinator.prune_interval;
         let share_coordinator =
             Arc::new(ShareCoordinator::new(share_shards, partitions.clone(), prune_interval));
@@ -205,6 +217,8 @@ impl Broker {
         Self {
             client_quotas: Arc::new(client_quotas),
             client_telemetry: Arc::new(client_telemetry),
+            team_limits,
+            usage,
             identity,
             topic_creation,
             settings,
@@ -321,6 +335,16 @@ impl Broker {
     /// How much clients may produce, fetch and request.
     pub fn client_quotas(&self) -> &Arc<ClientQuotas> {
         &self.client_quotas
+    }
+
+    /// The rates and the storage of teams.
+    pub fn team_limits(&self) -> &Arc<TeamLimits> {
+        &self.team_limits
+    }
+
+    /// What clients write and read, and the sizes of topics.
+    pub fn usage(&self) -> &Arc<Usage> {
+        &self.usage
     }
 
     /// The metrics that clients report.

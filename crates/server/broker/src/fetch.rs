@@ -403,7 +403,8 @@ fn is_news(entry: &FetchEntry, bounds: &FetchBounds, offsets: &LogOffsets) -> bo
         || entry.partition.check_readable(entry.request.current_leader_epoch, bounds.from).is_err()
 }
 
-fn records_bytes(result: &FetchResult) -> usize {
+/// The bytes of the records that were read.
+pub fn records_bytes(result: &FetchResult) -> usize {
     match result {
         Ok(PartitionRead { records: Some(region), .. }) => region.length,
         _ => 0,

@@ -174,19 +174,24 @@ impl Leaders {
         checked(listed.error_code).map(|()| Offset(listed.offset))
     }
 
-    /// The high watermark, which is never below an earlier one (KIP-207), or the log start.
+    /// The high watermark, which is never below an earlier one (KIP-207), the log start, or the first offset from a time on, which is −1 if
+    /// there is none.
     pub async fn offset(&self, id: TopicIdPartition, query: OffsetQuery) -> Result<Offset, String> {
         match self.of(id)? {
             Leader::Here(partition) => {
                 let (isolation, from) = (Isolation::ReadUncommitted, ReadFrom::Leader);
                 let found =
                     partition.find_offset(&OffsetsRequest { query, isolation, from, known_epoch: None });
-                Ok(only(found.map_err(|error| error.to_string())?)?.offset)
+                Ok(found.map_err(|error| error.to_string())?.map_or(Offset(-1), |found| found.offset))
             }
             Leader::Other(node) => {
                 let name = TopicPartition { topic: self.topic_of(id)?, partition: id.partition };
-                self.list_offset(node, &name, (if query == OffsetQuery::Latest { -1 } else { -2 }, 5), None)
-                    .await
+                let timestamp = match query {
+                    OffsetQuery::Latest => -1,
+                    OffsetQuery::AtOrAfter(ms) => ms,
+                    _ => -2,
+                };
+                self.list_offset(node, &name, (timestamp, 5), None).await
             }
         }
     }

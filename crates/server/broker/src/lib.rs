@@ -17,6 +17,8 @@
 //! | [`diskless::Diskless`] | batches that go to the object store at once |
 //! | [`load_meter::LoadMeter`] | the recent load, for balancing |
 //! | [`ClientQuotas`] | how much clients may produce, fetch and request |
+//! | [`teams::TeamLimits`] | the rates and the storage of teams |
+//! | [`usage::Usage`] | what clients write and read, and the sizes of topics |
 //! | [`ClientTelemetry`] | the metrics that clients report |
 //! | [`TopicCreation`] | topics that are created because a client needs them |
 //! | [`DynamicConfig`] | settings that can change while the broker runs |
@@ -81,10 +83,12 @@ mod schema_validation;
 mod schemas_driver;
 mod settings;
 pub mod share_groups;
+pub mod teams;
 pub mod tiered_storage;
 mod topic_creation;
 pub mod transaction_verification;
 pub mod txn_markers;
+pub mod usage;
 
 pub use ::replication::ReplicaDurability;
 pub use applied_metadata::{AppliedMetadata, NodeEndpoint, TopicKey};

@@ -13,6 +13,7 @@ use protocol::messages::describe_quorum_request::DescribeQuorumRequest;
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use protocol::messages::envelope_request::EnvelopeRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
+use protocol::private_messages::lease_limits_request::LeaseLimitsRequest;
 use protocol::private_messages::link_metadata_request::LinkMetadataRequest;
 use protocol::private_messages::restore_metadata_request::RestoreMetadataRequest;
 use types::ErrorCode;
@@ -53,6 +54,7 @@ controller_requests! {
     ElectLeadersRequest,
     EnvelopeRequest,
     FinishSwitchRequest,
+    LeaseLimitsRequest,
     LinkMetadataRequest,
     RestoreMetadataRequest,
 }

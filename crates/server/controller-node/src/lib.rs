@@ -34,6 +34,7 @@ mod recovery_test;
 mod request_quota;
 #[cfg(test)]
 mod simulation_test;
+mod teams;
 mod timers;
 
 // The words of the handle's verbs.

@@ -85,9 +85,12 @@ mod tests {
     }
 
     #[test]
-    fn private_apis_are_served_by_one_side_and_not_advertised() {
+    fn private_apis_are_decided_by_one_side_and_not_advertised() {
         for private in api::private::APIS {
-            assert_ne!(is_served(private, Side::Broker), is_served(private, Side::Controller));
+            assert_ne!(
+                is_served(private, Side::Broker) && !private.forwarded,
+                is_served(private, Side::Controller)
+            );
             assert!(advertised(Side::Broker).all(|(api, _)| api.key != private.key));
         }
     }

@@ -151,6 +151,7 @@ impl Node {
         self.tasks.spawn(handover_driver::run(partitions.clone(), controller.clone(), lag_max));
         // The session must not end while logs are opened.
         self.heartbeats = Some(self.tasks.spawn(lifecycle::run(broker.lifecycle().clone())));
+        self.tasks.spawn(broker::teams::run(broker.team_limits().clone(), broker.identity()));
         let own_id = broker.identity().node_id;
         let is_alone = broker.metadata().image().cluster.brokers().all(|other| other.id == own_id);
         if is_alone {
@@ -184,6 +185,7 @@ impl Node {
             self.tasks.spawn(backup_service::run(backup, broker.topic_creation().clone()));
             tier.resumption.await_held_logs().await;
         }
+        self.tasks.spawn(broker::usage::run(broker.usage().clone()));
         self.tasks.spawn(links::run(self.handlers.links.clone()));
         self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
@@ -227,6 +229,7 @@ impl Node {
         let broker = &self.handlers.broker;
         broker.coordinators().unload_all();
         broker.fetch().delayed().expire_all();
+        broker.team_limits().release();
     }
 
     /// Moves leaderships to other brokers while this one still serves clients, so that these learn the new leaders from its
@@ -236,6 +239,7 @@ impl Node {
         if let Some(backup) = &self.handlers.backup {
             backup.backups.prepare_stop(self.handlers.broker.topic_creation()).await;
         }
+        self.handlers.broker.usage().save_at_stop().await;
         let image = self.handlers.broker.metadata().image();
         let is_other = |id| id != self.config.node_id;
         if image.cluster.brokers().any(|broker| broker.is_active() && is_other(broker.id)) {
@@ -273,6 +277,7 @@ impl Node {
             Some(backup) => backup.backups.save_at_stop().await,
             None => Vec::new(),
         };
+        broker.usage().save_at_stop().await;
         self.release_waits();
         self.shut_down_in_order().await;
         if let Some(watch) = &self.directory_watch {

@@ -1,5 +1,6 @@
 //! The properties of a connection, shared by all its requests.
 
+use std::any::Any;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -49,6 +50,7 @@ pub struct ConnectionContext {
     paused_until_ms: AtomicU64,
     /// Whether the connection has ended; empty while nobody waits for that.
     is_closed: OnceLock<watch::Sender<bool>>,
+    attachment: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
 /// The limit for malicious bodies. The requests of a connection are decoded one after the other, so this limits all of them
@@ -96,7 +98,17 @@ impl ConnectionContext {
             opened_at: Instant::now(),
             paused_until_ms: AtomicU64::new(0),
             is_closed: OnceLock::new(),
+            attachment: OnceLock::new(),
         }
+    }
+
+    /// What the service keeps for as long as the connection lasts.
+    ///
+    /// # Panics
+    /// If it is called with two different types.
+    pub fn attachment<T: Any + Default + Send + Sync>(&self) -> &T {
+        let attached = self.attachment.get_or_init(|| Box::<T>::default());
+        attached.downcast_ref().expect("a connection has one type of attachment")
     }
 
     /// Returns when the connection has ended, whichever side has closed it.

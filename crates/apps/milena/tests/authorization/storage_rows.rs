@@ -1,10 +1,13 @@
 //! Milena's own APIs for diskless topics, backups and restores. The node has no remote storage, which only an allowed client is told.
 
 use protocol::api::private;
+use protocol::private_messages::alter_teams_request::AlterTeamsRequest;
 use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
 use protocol::private_messages::describe_replicas_request::DescribeReplicasRequest;
+use protocol::private_messages::describe_usage_request::DescribeUsageRequest;
 use protocol::private_messages::end_connections_request::EndConnectionsRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
+use protocol::private_messages::lease_limits_request::LeaseLimitsRequest;
 use protocol::private_messages::link_metadata_request::LinkMetadataRequest;
 use protocol::private_messages::link_replicas_request::LinkReplicasRequest;
 use protocol::private_messages::link_request::LinkRequest;
@@ -28,6 +31,7 @@ pub fn rows() -> Vec<Row> {
     let copy = BackupRequest { wanted: vec![WantedCopy::default()], ..Default::default() };
     let catalog = BackupRequest { writes_catalog: true, ..Default::default() };
     let dry_run = RestoreRequest { is_dry_run: true, ..Default::default() };
+    let of_one_broker = DescribeUsageRequest { is_of_one_broker: true, ..Default::default() };
     let no_records = RestoreMetadataRequest { step: 1, ..Default::default() };
     vec![
         row(private::SEQUENCE, SequenceRequest::default(), |it| it.error_code, OF_BROKERS, NOT_DISKLESS),
@@ -81,6 +85,9 @@ pub fn rows() -> Vec<Row> {
             OF_BROKERS,
             "INVALID_REQUEST",
         ),
+        row(private::ALTER_TEAMS, AlterTeamsRequest::default(), |it| it.error_code, ALTER, "INVALID_REQUEST"),
+        row(private::LEASE_LIMITS, LeaseLimitsRequest::default(), |it| it.error_code, OF_BROKERS, "NONE"),
+        row(private::DESCRIBE_USAGE, of_one_broker, |it| it.error_code, OF_BROKERS, "NONE"),
         row(private::RESTORE, dry_run, |it| it.error_code, ALTER, NO_STORE),
         row(
             private::RESTORE_REPLICAS,

@@ -53,6 +53,8 @@ pub mod restore;
 mod scram;
 #[doc(hidden)]
 pub mod services;
+#[doc(hidden)]
+pub mod teams;
 pub mod topics;
 pub mod transactions;
 mod unregister;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use config::{BrokerLayers, CORDONED_LOG_DIRS, GroupLayers};
+use config::{BrokerLayers, CORDONED_LOG_DIRS, GroupLayers, TopicLayers};
 use metadata::ConfigResource;
 
 use super::incremental_alter::{MIN_INSYNC_REPLICAS, invalid_request};
@@ -40,6 +40,7 @@ impl Controller {
             Some((name.as_str(), value.as_str()))
         });
         layers.validate(&set.collect(), &before.effective(), of_all)?;
+        self.check_inherited_retention(of_topics(&before), of_topics(&layers))?;
         if changes.iter().any(|change| change.name == CORDONED_LOG_DIRS)
             && !self.metadata_version().has_cordoned_log_dirs()
         {
@@ -72,6 +73,11 @@ impl Controller {
         };
         Err(ControllerError::InvalidConfig { reason: forbidden.to_owned() })
     }
+}
+
+fn of_topics<'a>(layers: &BrokerLayers<'a>) -> TopicLayers<'a> {
+    let BrokerLayers { properties, dynamic_default, dynamic_broker } = *layers;
+    TopicLayers { properties, dynamic_default, dynamic_broker }
 }
 
 impl From<config::DynamicConfigError> for ControllerError {

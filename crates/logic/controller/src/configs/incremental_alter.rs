@@ -141,6 +141,8 @@ impl Controller {
             ConfigResourceType::Topic => {
                 self.check_mirror_settings(&resource.name, &records)?;
                 self.check_topic_settings(&resource.name, &after, before)?;
+                let resolved = |settings| self.topic_layers().resolve(settings);
+                self.check_retention(&resource.name, Some(&|| resolved(before)), &|| resolved(&after))?;
             }
             ConfigResourceType::Group => self.group_layers().validate_group(&after)?,
             ConfigResourceType::ClientMetrics => ClientMetricsKey::validate(&after)?,

@@ -14,6 +14,7 @@ use types::{LeaderEpoch, PartitionIndex};
 
 use super::{Records, check_mirroring, invalid, mirror_in};
 use crate::topics::create::NewTopic;
+use crate::topics::partition_budget::PartitionBudget;
 use crate::{Controller, ControllerError, Decision, Random};
 
 impl Controller {
@@ -43,11 +44,16 @@ impl Controller {
                 let kept = before.clone().into_iter().filter(|(key, _)| !removed.contains(&key.as_str()));
                 let after = kept.chain(settings.clone()).collect();
                 self.check_topic_settings(&source.name, &after, before)?;
+                let budget = self.mirror_budget(link, &source.name);
+                if budget.teams.is_some() {
+                    let resolved = |settings| self.topic_layers().resolve(settings);
+                    self.check_retention(&source.name, Some(&|| resolved(before)), &|| resolved(&after))?;
+                }
                 let set = settings.into_iter().map(|(key, value)| setting(&source.name, key, Some(value)));
                 let unset = removed.into_iter().map(|key| setting(&source.name, key.to_owned(), None));
                 let mut records: Vec<_> = set.chain(unset).collect();
                 if source.partitions.len() > topic.partitions.len() {
-                    records.extend(self.grow_mirror(&source.name, count, random)?);
+                    records.extend(self.grow_mirror(&source.name, count, budget, random)?);
                 }
                 records
             }
@@ -59,6 +65,14 @@ impl Controller {
             }
         }
         Ok(records)
+    }
+
+    /// The limits of a team that the link has copied do not apply to its mirrors: the source has accepted those topics.
+    fn mirror_budget(&self, link: &LinkRecord, topic: &str) -> PartitionBudget<'_> {
+        let mut budget = self.partition_budget();
+        let copied_by = self.image().teams.owner_of(topic).and_then(|team| team.get(teams::Key::Link));
+        budget.teams.take_if(|_| copied_by == Some(&link.id.to_string()));
+        budget
     }
 
     fn create_mirror(
@@ -81,7 +95,7 @@ impl Controller {
             ..Default::default()
         };
         let Decision { mut records, mut response, .. } =
-            self.decide_create_topics(&[topic], false, &mut |_| Ok(()), random)?;
+            self.create_within(self.mirror_budget(link, &source.name), &[topic], &mut |_| Ok(()), random)?;
         let topic_id = response.remove(0).result?.id;
         let mirror = MirrorRecord {
             topic_id,

@@ -22,6 +22,8 @@ use protocol::private_messages::link_record::{LinkRecord, LinkSetting};
 use protocol::private_messages::mirror_record::MirrorRecord;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
 
+use types::Uuid;
+
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision, Random};
 
@@ -50,6 +52,7 @@ impl Controller {
             (LinkStep::Delete, Some(link)) => self.delete_link(link),
             (LinkStep::Remember, Some(link)) => remember(link, change),
             (LinkStep::Acls, Some(link)) => self.link_acls(link, change, random),
+            (LinkStep::Teams, Some(link)) => self.link_teams(link, change, random),
             (LinkStep::Mirror, Some(link)) => self.put_mirror(link, change, random),
             (LinkStep::Raise, Some(_)) => Ok(self.raise_mirrors(change)),
             (LinkStep::Fail, Some(_)) => Ok(self.fail_mirrors(change)),
@@ -131,6 +134,13 @@ impl Controller {
         }
     }
 
+    fn link_teams(&self, link: &LinkRecord, change: &LinkChange, random: Random<'_>) -> Records {
+        check_mirroring(link)?;
+        let changes =
+            teams::wire::decode(&change.teams).ok_or_else(|| invalid("the teams cannot be decoded"))?;
+        self.records_for_teams(&self.image().teams.changed(&changes)?, random)
+    }
+
     /// All new ACLs or none: a topic must not become readable without one that denies something.
     fn link_acls(&self, link: &LinkRecord, change: &LinkChange, random: Random<'_>) -> Records {
         check_mirroring(link)?;
@@ -148,8 +158,13 @@ impl Controller {
                 acls.push(record.id);
             }
         }
+        let is_of_team =
+            |id: &Uuid| self.image().acls.get(*id).is_some_and(|acl| self.check_not_of_team(&acl).is_err());
         records.extend(
-            removed.into_iter().map(|id| RemoveAccessControlEntryRecord { id, ..Default::default() }.into()),
+            removed
+                .into_iter()
+                .filter(|id| !is_of_team(id))
+                .map(|id| RemoveAccessControlEntryRecord { id, ..Default::default() }.into()),
         );
         records.push(LinkRecord { acls, ..link.clone() }.into());
         Ok(records)

@@ -72,6 +72,9 @@ impl Controller {
                 if from != to && !may_change_factor {
                     return Err(ControllerError::ReplicationFactorChanged { from, to });
                 }
+                if to < from {
+                    self.check_replication(&topic.name, to)?;
+                }
                 Ok(self.begin_reassignment(topic, index, partition, replicas))
             }
         }

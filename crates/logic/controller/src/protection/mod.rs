@@ -156,9 +156,10 @@ impl Controller {
     }
 
     /// Whether brokers create this topic, and keep their own state or their audit trail in it.
-    fn is_of_brokers(&self, topic: &str) -> bool {
+    pub(crate) fn is_of_brokers(&self, topic: &str) -> bool {
         COORDINATOR_TOPICS.contains(&topic)
             || topic == types::REMOTE_LOG_METADATA_TOPIC
+            || topic == types::USAGE_TOPIC
             || topic == backup::audit_topic(&self.settings.properties)
     }
 }

@@ -29,7 +29,7 @@ const DELETION_CONSENT: &str = "remote.log.delete.on.disable";
 pub enum RestoreStep {
     /// Creates a closed topic, or takes it over from an earlier restore.
     Create { topic: NewTopic, id: Uuid, leader_epoch: LeaderEpoch },
-    /// Adds features, settings, ACLs, quotas, users and the next producer id. An existing user keeps its password.
+    /// Adds features, settings, ACLs, teams, quotas, users and the next producer id. An existing user keeps its password.
     Add(Vec<MetadataRecord>),
     /// Opens a topic whose replicas were ready at these partition epochs.
     Open { id: Uuid, partition_epochs: Vec<i32> },
@@ -130,6 +130,7 @@ impl Controller {
     ) -> Result<Decision<Vec<String>>, ControllerError> {
         let (mut source, mut features, mut records, mut refusals) =
             (MetadataImage::default(), Vec::new(), Vec::new(), Vec::new());
+        let mut of_teams = Vec::new();
         let users: BTreeSet<&str> = self.image().scram.users().map(|(_, name)| name).collect();
         for record in wanted {
             match record {
@@ -151,6 +152,7 @@ impl Controller {
                         refusals.push(format!("the password of the user {}, who has one already", it.name));
                     }
                 }
+                MetadataRecord::Config(it) if metadata::team_of_record(it).is_some() => of_teams.push(it),
                 MetadataRecord::Config(_)
                 | MetadataRecord::ClientQuota(_)
                 | MetadataRecord::AccessControlEntry(_) => {
@@ -165,7 +167,8 @@ impl Controller {
         let acls =
             self.decide_create_acls(&source.acls.iter().map(|(_, acl)| acl).collect::<Vec<_>>(), random)?;
         acls.response.into_iter().collect::<Result<(), _>>()?;
-        records.extend(acls.records);
+        let teams = self.after(&acls.records).restore_teams(&of_teams, &mut refusals, random);
+        records.extend(acls.records.into_iter().chain(teams));
 
         for (resource, settings) in source.configs.iter() {
             records.extend(self.restore_settings(resource, settings, &mut refusals)?);

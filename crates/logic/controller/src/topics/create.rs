@@ -77,11 +77,21 @@ impl Controller {
         charge: Charge<'_>,
         random: Random<'_>,
     ) -> Result<Decision<Vec<TopicOutcome>>, ControllerError> {
+        let created = self.create_within(self.partition_budget(), topics, charge, random)?;
+        Ok(if validate_only { Decision::unchanged(created.response) } else { created })
+    }
+
+    pub(crate) fn create_within(
+        &self,
+        mut budget: PartitionBudget<'_>,
+        topics: &[NewTopic],
+        charge: Charge<'_>,
+        random: Random<'_>,
+    ) -> Result<Decision<Vec<TopicOutcome>>, ControllerError> {
         let times = counts(topics.iter().map(|topic| &topic.name));
         let once = |topic: &&NewTopic| times[&topic.name] == 1 && topic.name != CLUSTER_METADATA_TOPIC;
         self.check_total_partitions(topics.iter().filter(once))?;
         let mut records = BatchRecords::default();
-        let mut budget = self.partition_budget();
         let mut outcomes = Vec::with_capacity(topics.len());
         let mut earlier = BTreeMap::new();
         for topic in topics.iter().filter(once) {
@@ -108,10 +118,7 @@ impl Controller {
             };
             outcomes.push(TopicOutcome { name: name.clone(), result: Err(error) });
         }
-        Ok(match validate_only {
-            true => Decision::unchanged(outcomes),
-            false => Decision::atomic(records.into_vec(), outcomes),
-        })
+        Ok(Decision::atomic(records.into_vec(), outcomes))
     }
 
     /// Rejects a name whose directories would be those of another topic, or of an `earlier` one in this request, by its name in lower case.
@@ -121,8 +128,9 @@ impl Controller {
             return Ok(());
         }
         let lower = name.to_ascii_lowercase();
-        let metadata_log = (lower == CLUSTER_METADATA_TOPIC).then_some(CLUSTER_METADATA_TOPIC);
-        let not_in_image = earlier.get(&lower).copied().or(metadata_log).map(TopicName::from);
+        // Brokers and services create their topics when they first need them.
+        let reserved = (lower != name && teams::is_service_topic(&lower)).then_some(lower.as_str());
+        let not_in_image = earlier.get(&lower).copied().or(reserved).map(TopicName::from);
         match topics.by_name_in_any_case(name).cloned().or(not_in_image) {
             Some(existing) => Err(ControllerError::TopicNameInOtherCase { name: name.to_owned(), existing }),
             None => Ok(()),
@@ -171,6 +179,9 @@ impl Controller {
             self.check_remote_storage(&mut partitions.iter())?;
         }
         self.keep_pair_writable(partitions[0].replicas.len(), &mut overrides);
+        if let Some(teams) = &budget.teams {
+            teams.check_new(name, partitions[0].replicas.len(), &overrides)?;
+        }
         budget.take(name, partitions.len())?;
         charge(partitions.len())?;
         let id = self.new_topic_id(self.is_factor_chosen(topic), random);

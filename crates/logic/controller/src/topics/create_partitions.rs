@@ -57,10 +57,11 @@ impl Controller {
         &self,
         topic: &str,
         count: i32,
+        mut budget: PartitionBudget<'_>,
         random: Random<'_>,
     ) -> Result<Vec<MetadataRecord>, ControllerError> {
         let wanted = PartitionsToAdd { topic: topic.to_owned(), count, assignments: None };
-        self.add_partitions(&wanted, &mut self.partition_budget(), &mut |_| Ok(()), random)
+        self.add_partitions(&wanted, &mut budget, &mut |_| Ok(()), random)
     }
 
     fn add_partitions(

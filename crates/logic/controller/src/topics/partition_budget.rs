@@ -1,6 +1,7 @@
 //! The limit of partitions: a request that exceeds it is refused at once, not when the partitions are written to.
 
 use super::name_rules::COORDINATOR_TOPICS;
+use crate::teams::TeamBudget;
 use crate::{Controller, ControllerError};
 
 /// The maximum number of partitions of the cluster, Kafka's own topics included.
@@ -19,16 +20,17 @@ impl PartitionLimit {
 }
 
 /// The number of existing partitions, plus those that a request adds.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct PartitionBudget<'a> {
+pub(crate) struct PartitionBudget<'a> {
     limit: &'a PartitionLimit,
     present: usize,
+    /// `None` if the limits of teams do not apply.
+    pub(crate) teams: Option<TeamBudget<'a>>,
 }
 
 impl Controller {
-    pub(super) fn partition_budget(&self) -> PartitionBudget<'_> {
+    pub(crate) fn partition_budget(&self) -> PartitionBudget<'_> {
         let present = self.image().topics.partition_count();
-        PartitionBudget { limit: &self.settings.partition_limit, present }
+        PartitionBudget { limit: &self.settings.partition_limit, present, teams: Some(TeamBudget::new(self)) }
     }
 }
 
@@ -40,6 +42,7 @@ impl PartitionBudget<'_> {
             let reason = reason.clone();
             return Err(ControllerError::NoRoomForPartitions { added, present, max: *max, reason });
         }
+        self.teams.as_mut().map_or(Ok(()), |teams| teams.take(topic, added))?;
         self.present += added;
         Ok(())
     }

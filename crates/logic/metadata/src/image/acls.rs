@@ -40,7 +40,13 @@ impl AclsImage {
 
     /// Whether an entry equals this ACL.
     pub fn has(&self, acl: &Acl) -> bool {
-        self.with_texts(&[&acl.resource_name, &acl.principal, &acl.host]).any(|(_, known)| known == *acl)
+        self.ids_of(acl).next().is_some()
+    }
+
+    /// The ids of the entries that equal this ACL.
+    pub fn ids_of<'a>(&'a self, acl: &'a Acl) -> impl Iterator<Item = Uuid> + 'a {
+        let similar = self.with_texts(&[&acl.resource_name, &acl.principal, &acl.host]);
+        similar.filter(move |(_, known)| known == acl).map(|(id, _)| id)
     }
 
     /// The entries whose resource name, principal and host begin with these texts, and rarely others.
@@ -54,6 +60,11 @@ impl AclsImage {
     /// Whether an entry is for a group of users.
     pub fn has_groups(&self) -> bool {
         self.for_groups > 0
+    }
+
+    /// The entry with this id.
+    pub fn get(&self, id: Uuid) -> Option<Acl> {
+        self.entries.get(&id).map(|entry| acl_of_record(entry))
     }
 
     /// Whether an entry has this id.

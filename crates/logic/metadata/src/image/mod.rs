@@ -12,16 +12,19 @@ mod partition;
 mod producer_ids;
 mod registration;
 mod scram;
+mod teams;
 mod topic_changes;
 mod topics;
 
 #[cfg(test)]
 mod image_test;
 
+use ::teams::Teams;
 use types::Offset;
 
 use crate::{LINKING_FEATURE, MetadataRecord, MetadataVersion, ReplayError};
 
+pub use self::teams::{team_of_record, team_records};
 pub use acls::{AclsImage, acl_of_record, acl_record};
 pub use client_quotas::{ClientQuotaEntity, ClientQuotasImage, QuotaEntityMatch};
 pub use cluster::ClusterImage;
@@ -76,6 +79,7 @@ pub struct MetadataImage {
     pub scram: ScramImage,
     pub delegation_tokens: DelegationTokensImage,
     pub links: LinksImage,
+    pub teams: Teams,
 }
 
 impl MetadataImage {
@@ -107,7 +111,10 @@ impl MetadataImage {
                 self.configs.remove_topic(&name);
                 self.links.remove_topic(record.topic_id);
             }
-            R::Config(record) => self.configs.set(record),
+            R::Config(record) => match team_of_record(record) {
+                Some(team) => self.teams.set(team, &record.name, record.value.as_deref()),
+                None => self.configs.set(record),
+            },
             R::FeatureLevel(record) => {
                 self.features.set(record)?;
                 if record.name == LINKING_FEATURE && record.feature_level == 0 {
@@ -147,5 +154,6 @@ impl MetadataImage {
             .chain(self.scram.records(version))
             .chain(self.delegation_tokens.records(version))
             .chain(self.links.records())
+            .chain(teams::records(&self.teams))
     }
 }

@@ -8,6 +8,7 @@ use protocol::records::partition_change_record::PartitionChangeRecord;
 use protocol::records::partition_record::PartitionRecord;
 use protocol::records::remove_topic_record::RemoveTopicRecord;
 use protocol::records::topic_record::TopicRecord;
+use teams::{Team, Teams};
 use types::{PartitionIndex, TopicName, Uuid};
 
 use super::PartitionImage;
@@ -92,6 +93,14 @@ impl TopicsImage {
     /// The names of all topics from `first` on, in order (KIP-966's cursor).
     pub fn names_from(&self, first: &str) -> impl Iterator<Item = &TopicName> {
         self.by_name.iter_from(first).map(|(name, _)| name)
+    }
+
+    /// The topics to which the limits of a team apply, by name.
+    pub fn held_by<'a>(&'a self, teams: &'a Teams, team: &'a str) -> impl Iterator<Item = &'a TopicImage> {
+        let prefix = teams.get(team).map_or("", Team::prefix);
+        let named = self.by_name.iter_from(prefix).take_while(move |(name, _)| name.starts_with(prefix));
+        let held = named.filter(move |(name, _)| teams.holder_of(name) == Some(team));
+        held.filter_map(|(_, id)| self.by_id(*id).map(AsRef::as_ref))
     }
 
     /// A topic whose metrics collide with those of a topic with this name: `.` and `_` are equal in metrics.

@@ -38,6 +38,7 @@ pub mod registry;
 pub mod replicas;
 pub mod requests;
 pub mod services;
+pub mod teams;
 pub mod tiering;
 pub mod topics;
 
@@ -58,6 +59,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Listeners and connections", listeners::ALL),
     ("Waits", purgatories::ALL),
     ("Quotas", quotas::ALL),
+    ("Teams and usage", teams::ALL),
     ("Clients that report their own metrics", clients::ALL),
     ("Controller and metadata quorum", controller::ALL),
     ("Services of the cluster", services::ALL),

@@ -112,6 +112,7 @@ fn apply(broker: &Arc<Broker>, image: Arc<MetadataImage>, made: &BTreeSet<TopicI
     set_image(broker, image);
     followed.into_iter().for_each(|followed| followed.notify(broker));
     broker.groups().cluster_changed(&changes);
+    broker.usage().note_created(&changes);
     // From here on no commit finds the topics, so that none comes after this.
     if !deleted.is_empty() {
         broker.groups().topics_deleted(&deleted);

@@ -29,9 +29,10 @@ pub(super) fn apply_origins(broker: &Broker, before: &MetadataImage, image: &Met
     }
 }
 
-/// Applies quotas, and the subscriptions to clients' metrics.
+/// Applies quotas, the limits of teams, and the subscriptions to clients' metrics.
 pub(super) fn apply_to_clients(broker: &Broker, before: &MetadataImage, image: &MetadataImage) {
     broker.client_quotas().apply(&before.client_quotas, &image.client_quotas);
+    broker.team_limits().apply(image);
     broker.client_telemetry().apply(&before.configs, &image.configs);
 }
 

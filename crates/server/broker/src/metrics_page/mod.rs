@@ -13,6 +13,7 @@
 //! | `queues` | records in flight, and dead letters |
 //! | `remote_offsets` | the ends of partitions that other brokers lead |
 //! | `clients` | clients with quotas |
+//! | `teams` | teams, their limits, and what users have used |
 //! | `waits` | requests that wait, and the causes that `milena why` names |
 
 mod clients;
@@ -23,6 +24,7 @@ mod positions;
 mod queues;
 mod remote_offsets;
 mod replicas;
+mod teams;
 mod tiering;
 mod topics;
 mod waits;
@@ -63,6 +65,7 @@ impl Broker {
         groups::write_activity(self.groups(), page);
         groups::write_share_sessions(self.share_groups(), page);
         clients::write(self.client_quotas(), page);
+        teams::write(self, &image, page);
         queues::write_dead_letters(partitions, &image, page);
         let held_back = queues::write_in_flight(self.share_groups(), content, page);
         waits::write(self, &positions.known, &held_back, page);

@@ -5,7 +5,7 @@
 //! MISMATCHED_ENDPOINT_TYPE (this is a broker's listener).
 //!
 //! A tagged field of our own lists the services of the cluster. To announce one in that field needs WRITE on the cluster, a right that no
-//! request of Kafka uses.
+//! request of Kafka uses. Another field lists teams: all of them with DESCRIBE on the cluster, and otherwise those of the client.
 
 use net::Request;
 use protocol::messages::describe_cluster_request::DescribeClusterRequest;
@@ -41,6 +41,10 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         })
         .collect();
     let controller = metadata.some_broker(&image, &request.connection.listener);
+    let teams = || {
+        let (teams, is_complete) = handlers.visible_teams(request);
+        teams::wire::field(&teams, is_complete)
+    };
     let response = DescribeClusterResponse {
         endpoint_type: EndpointType::Brokers.id(),
         cluster_id: metadata.cluster_id().to_owned(),
@@ -49,6 +53,7 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         cluster_authorized_operations: cluster_view::operations(authorizer, request, &body),
         unknown_tagged_fields: service_tags::list(&body.unknown_tagged_fields)
             .map(|told| service_tags::field(&services(handlers, request, told)))
+            .or_else(|| teams::wire::is_asked(&body.unknown_tagged_fields).then(teams))
             .unwrap_or_default(),
         ..Default::default()
     };

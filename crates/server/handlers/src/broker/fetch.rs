@@ -35,6 +35,7 @@ use broker::diskless::{Diskless, ReaderMeter};
 use broker::fetch::FetchService;
 use broker::fetch_sessions::FetchContext;
 use broker::partition::ReadFrom;
+use broker::teams::TeamLimits;
 use broker::{ClientQuotas, Partitions};
 use net::{Answer, Request};
 use protocol::messages::fetch_request::FetchRequest;
@@ -45,6 +46,7 @@ use self::admission::{Refusal, admit, is_refused_unread};
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::consumer_quota::ConsumerQuota;
 use crate::broker::common::peer;
+use crate::broker::common::team_reads::TeamReads;
 use crate::exchange::{self, Handled};
 
 /// Partitions that are not read, and that a Fetch may name and still wait, and have a session. Both hold memory for each of
@@ -55,7 +57,7 @@ const UNREAD_MAX: usize = 10_000;
 pub(crate) fn handle(
     partitions: &Arc<Partitions>,
     fetch: &Arc<FetchService>,
-    quotas: &Arc<ClientQuotas>,
+    (quotas, limits): (&Arc<ClientQuotas>, &Arc<TeamLimits>),
     diskless: Option<&Arc<Diskless>>,
     authorizer: &Authorizer,
     request: &Request,
@@ -78,16 +80,13 @@ pub(crate) fn handle(
     let watching = (may_follow == Some(true)).then(|| fetch.watching(bounds.max_wait));
     let context = session::begin(partitions.metadata(), fetch, body, version, replica.is_some(), watching);
     let quota = ConsumerQuota::of(quotas, request).filter(|_| replica.is_none());
-    if let Some(bytes_max) = quota.as_ref().and_then(ConsumerQuota::bytes_max) {
-        bounds.max_bytes = bounds.max_bytes.min(bytes_max);
-        bounds.min_bytes = bounds.min_bytes.min(bytes_max);
-    }
     let mut call = Call {
         follower: replica.map(|replica| replica.id),
         has_zone: zone.is_some(),
         meter: None,
         context,
         quota,
+        team: replica.is_none().then(|| TeamReads::of(limits, request)),
         occupied: Duration::ZERO,
         refusals: Vec::new(),
         entries: Vec::new(),
@@ -106,6 +105,14 @@ pub(crate) fn handle(
             }
             Err(refusal) => call.refusals.push(Some(refusal)),
         }
+    }
+    let of_team =
+        call.team.as_ref().and_then(|it| it.bytes_max(call.entries.iter().map(|entry| &entry.partition)));
+    if let Some(bytes_max) =
+        call.quota.as_ref().and_then(ConsumerQuota::bytes_max).into_iter().chain(of_team).min()
+    {
+        bounds.max_bytes = bounds.max_bytes.min(bytes_max);
+        bounds.min_bytes = bounds.min_bytes.min(bytes_max);
     }
     let changes = call.context.changes().cloned();
     let may_be_diskless = || changes.is_some() || call.entries.iter().any(|it| it.partition.is_diskless());
@@ -136,13 +143,12 @@ pub(crate) fn handle(
     match seen {
         Some(results) if FetchService::is_answer(&results, &bounds) && !is_in_doubt => {
             let entries = std::mem::take(&mut call.entries);
-            Ok(Answer::Now(call.respond(
-                partitions.metadata(),
-                fetch,
-                &header,
-                &listener,
-                (&entries, results),
-            )))
+            let response =
+                call.respond(partitions.metadata(), fetch, &header, &listener, (&entries, results));
+            Ok(match call.team {
+                Some(team) => team.answer(response),
+                None => Answer::Now(response),
+            })
         }
         seen if let Some(changes) = changes => {
             let (partitions, fetch) = (partitions.clone(), fetch.clone());
@@ -163,7 +169,11 @@ pub(crate) fn handle(
                 if let Some(diskless) = diskless {
                     Box::pin(stand_in::confirm(&diskless, &entries, &mut results)).await;
                 }
-                call.respond(&metadata, &fetch, &header, &listener, (&entries, results))
+                let response = call.respond(&metadata, &fetch, &header, &listener, (&entries, results));
+                match call.team.take() {
+                    Some(team) => team.held(response).await,
+                    None => response,
+                }
             })))
         }
     }
@@ -179,6 +189,8 @@ struct Call {
     context: FetchContext,
     /// That of a consumer, if there are quotas.
     quota: Option<ConsumerQuota>,
+    /// `None` for a replica.
+    team: Option<TeamReads>,
     /// How long it has occupied a thread before its answer was known.
     occupied: Duration,
     /// For each partition of the context: why it is not read; those without are the entries, in order.

@@ -23,6 +23,7 @@ pub(crate) mod describe_replicas;
 pub(crate) mod describe_share_group_offsets;
 pub(crate) mod describe_topic_partitions;
 pub(crate) mod describe_transactions;
+pub(crate) mod describe_usage;
 pub(crate) mod end_connections;
 pub(crate) mod end_txn;
 pub(crate) mod fetch;
@@ -79,6 +80,7 @@ use net::server::Connections;
 use net::tls::ServerTls;
 use net::{Answer, Request, Service};
 use protocol::api::{self, Api};
+use teams::Teams;
 use types::ErrorCode;
 
 use self::common::share_members::ShareCall;
@@ -134,6 +136,15 @@ impl Handlers {
             && *request.connection.listener == *self.broker.peers().listener()
     }
 
+    /// The teams that the client may see, and whether these are all.
+    fn visible_teams(&self, request: &Request) -> (Teams, bool) {
+        let (image, client) = (self.broker.metadata().image(), &request.connection);
+        match self.authorizer.would_allow(client, Operation::Describe, Resource::Cluster) {
+            true => (image.teams.clone(), true),
+            false => (image.teams.visible_to(&Teams::principals(&client.identity())), false),
+        }
+    }
+
     /// The backup service for an operator's request, or the refusal.
     fn backup_if(&self, is_allowed: bool) -> Result<Arc<BackupService>, (ErrorCode, Option<String>)> {
         if !is_allowed {
@@ -180,8 +191,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
     }
     match request.header.api_key {
         api::PRODUCE => match produce::handle(
-            partitions,
-            broker.produce(),
+            (partitions, broker.produce(), broker.team_limits()),
             broker.transaction_verifier(),
             broker.diskless(),
             authorizer,
@@ -193,7 +203,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::FETCH => fetch::handle(
             partitions,
             broker.fetch(),
-            broker.client_quotas(),
+            (broker.client_quotas(), broker.team_limits()),
             broker.diskless(),
             authorizer,
             request,
@@ -312,7 +322,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         }
         api::SHARE_GROUP_HEARTBEAT => share_group_heartbeat::handle(share_groups, authorizer, request),
         api::SHARE_GROUP_DESCRIBE => share_group_describe::handle(groups, share_groups, authorizer, request),
-        api::SHARE_FETCH => share_fetch::handle(share_call, broker.client_quotas()),
+        api::SHARE_FETCH => share_fetch::handle(share_call, broker.client_quotas(), broker.team_limits()),
         api::SHARE_ACKNOWLEDGE => share_acknowledge::handle(share_call),
         api::DESCRIBE_SHARE_GROUP_OFFSETS => {
             describe_share_group_offsets::handle(metadata, groups, share_groups, authorizer, request)
@@ -353,6 +363,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::private::RESTORE_REPLICAS => restore_replicas::handle(handlers, request),
         api::private::LINK => link::handle(handlers, request),
         api::private::LINK_REPLICAS => link_replicas::handle(handlers, request),
+        api::private::DESCRIBE_USAGE => describe_usage::handle(handlers, request),
         api::private::WHY => why::handle(handlers, request),
         api::private::END_CONNECTIONS => end_connections::handle(handlers, request),
         key if Api::by_key(key).is_some_and(|api| api.forwarded) => {

@@ -20,11 +20,15 @@
 //! Unlike in Kafka, a topic can require schema ids (`broker::schema_validation`). Errors: INVALID_RECORD with the indexes of the records,
 //! and NOT_ENOUGH_REPLICAS if the ids cannot be looked up.
 //!
+//! Unlike in Kafka, a team has a rate and a storage limit (`broker::teams`). Errors: POLICY_VIOLATION at the storage limit, and
+//! NOT_ENOUGH_REPLICAS if the controller does not say in time whether there is room.
+//!
 //! The batch of a diskless topic is only checked here, also at a follower in the client's zone. It reaches the leader after its upload
 //! (`broker::diskless`, and the handler `sequence`).
 
 mod admission;
 mod answer;
+mod limits;
 pub(super) mod verification;
 
 use std::pin::Pin;
@@ -33,16 +37,19 @@ use std::time::Duration;
 
 use broker::diskless::{ClientZone, Diskless, ProduceTerms, Sequencing};
 use broker::produce::{Appending, InTransaction, ProduceEntry, ProduceOutcome, ProduceService};
+use broker::teams::{Charge, TeamLimits};
 use broker::transaction_verification::TransactionVerifier;
 use broker::{Partitions, TopicKey};
 use net::Request;
 use protocol::messages::produce_request::{ProduceRequest, TopicProduceData};
 use protocol::messages::produce_response::{PartitionProduceResponse, ProduceResponse, TopicProduceResponse};
+use smallvec::SmallVec;
 use types::{ErrorCode, PartitionIndex};
 
 use self::admission::{Admitted, Refusal};
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
+use crate::common::delayed;
 use crate::exchange::{self, Handled};
 
 /// First version that names topics by id.
@@ -52,14 +59,13 @@ const TOPIC_IDS_SINCE: i16 = 13;
 pub(crate) enum Handling<'a> {
     /// Its records are appended, or refused.
     Done(Handled),
-    /// Its transaction has to be verified first, its partition is crowded, or another thread appends its records.
+    /// Its team is at a limit, its transaction has to be verified first, its partition is crowded, or another thread appends its records.
     Pending(Pin<Box<dyn Future<Output = Handled> + Send + 'a>>),
 }
 
 /// Appends, then answers at once or when the in-sync replicas have it.
 pub(crate) fn handle<'a>(
-    partitions: &'a Arc<Partitions>,
-    produce: &'a Arc<ProduceService>,
+    (partitions, produce, limits): (&'a Arc<Partitions>, &'a Arc<ProduceService>, &'a TeamLimits),
     verifier: &'a TransactionVerifier,
     diskless: Option<&'a Arc<Diskless>>,
     authorizer: &Authorizer,
@@ -81,6 +87,7 @@ pub(crate) fn handle<'a>(
         places: Vec::new(),
         entries: Vec::new(),
         transactions: Vec::new(),
+        charges: SmallVec::new(),
         response: ProduceResponse::default(),
     };
     let transactional_id = match transactional_id(authorizer, request, &body) {
@@ -112,6 +119,35 @@ pub(crate) fn handle<'a>(
     if are_of_two_producers(&call) {
         return Handling::Done(call.refuse(topics, ErrorCode::InvalidProducerIdMapping));
     }
+    for (entry, place) in call.entries.iter().zip(&call.places) {
+        // A batch that is sent to the wrong broker uses up nothing.
+        let is_taken = entry.is_buffered || entry.partition.led_epoch().is_some();
+        let bytes = if is_taken { entry.records.len() } else { 0 };
+        call.charges.push((*place, limits.charge(&request.connection, &entry.partition, bytes)));
+    }
+    match call.pass_limits(limits) {
+        Ok(Duration::ZERO) => write(call, verifier, diskless, transactional_id),
+        passed => Handling::Pending(Box::pin(async move {
+            let pause = match passed {
+                Ok(pause) => pause,
+                Err(held) => call.await_limits(limits, held).await,
+            };
+            let answer = match write(call, verifier, diskless, transactional_id) {
+                Handling::Done(handled) => handled,
+                Handling::Pending(handled) => handled.await,
+            };
+            Ok(delayed::answer(request.connection.clone(), answer?, pause))
+        })),
+    }
+}
+
+/// Appends or buffers the entries that have passed all checks of the request.
+fn write<'a>(
+    mut call: Call<'a>,
+    verifier: &'a TransactionVerifier,
+    diskless: Option<&'a Arc<Diskless>>,
+    transactional_id: Option<String>,
+) -> Handling<'a> {
     let producer = call.transactions.iter().flatten().next().map(|one| one.producer);
     if let Some(diskless) = diskless.filter(|_| call.entries.iter().any(|entry| entry.is_buffered)) {
         return Handling::Pending(Box::pin(async move {
@@ -187,6 +223,8 @@ struct Call<'a> {
     entries: Vec<ProduceEntry>,
     /// For each entry: the transaction of its records.
     transactions: Vec<Option<InTransaction>>,
+    /// For each admitted batch: its place in the response, and whom it counts for.
+    charges: SmallVec<((usize, usize), Charge), 2>,
     /// Whether this broker has a store. Without one, it appends whole batches to a diskless topic, too.
     has_buffer: bool,
     zone: Option<ClientZone>,

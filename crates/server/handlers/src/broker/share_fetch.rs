@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::share_groups::{ChargeQuota, ShareFetch};
+use broker::teams::TeamLimits;
 use broker::{ClientQuotas, FetchDecision, TopicKey};
 use net::Answer;
 use protocol::messages::share_fetch_request::ShareFetchRequest;
@@ -27,6 +28,7 @@ use types::{PartitionIndex, TopicIdPartition};
 use self::answer::Outcomes;
 use crate::broker::common::consumer_quota::ConsumerQuota;
 use crate::broker::common::share_members::{Batch, Refusal, ShareCall, invalid, merge_results};
+use crate::broker::common::team_reads::TeamReads;
 use crate::broker::common::{errors, shard_replies};
 use crate::exchange::{self, Handled};
 
@@ -34,7 +36,7 @@ const BATCH_OPTIMIZED: i8 = 0;
 const RECORD_LIMIT: i8 = 1;
 
 /// Validates and authorizes the request, passes the request to the service, and builds the response.
-pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled {
+pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>, limits: &Arc<TeamLimits>) -> Handled {
     let ShareCall { share_groups, request, .. } = call;
     let mut body: ShareFetchRequest = exchange::decode(request)?;
     let (named, batches) = take_partitions(&mut body);
@@ -73,6 +75,10 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
             Err(refusal) => outcomes.refused(id, refusal),
         }
     }
+    let (mut team, partitions) = (TeamReads::of(limits, request), Arc::clone(call.partitions));
+    if let Some(bytes_max) = team.bytes_max(fetch.partitions.iter()) {
+        (fetch.max_bytes, fetch.min_bytes) = (fetch.max_bytes.min(bytes_max), fetch.min_bytes.min(bytes_max));
+    }
     let served = share_groups.acknowledge_and_fetch(&acknowledge, fetch, charge(quota.clone()));
     let metadata = call.partitions.metadata().clone();
     let header = request.header.clone();
@@ -80,6 +86,11 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
     Ok(Answer::Later(Box::pin(async move {
         let served = served.await;
         outcomes.acknowledged(merge_results(refused_acknowledgements, served.acknowledged));
+        let sent = served
+            .fetched
+            .iter()
+            .filter_map(|(id, read)| Some((partitions.get(id)?, read.as_ref().ok()?.records.length)));
+        team.note_sent(Vec::from_iter(sent).iter().map(|(partition, bytes)| (&**partition, *bytes)));
         for (id, result) in served.fetched {
             match result {
                 Ok(read) => outcomes.read(id, read),
@@ -89,6 +100,7 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
             }
         }
         let response = outcomes.into_response(&header, &metadata, &listener, acknowledge.zone.as_ref());
+        let response = team.held(response).await;
         match quota {
             Some(quota) => quota.delayed(response, served.throttle_time, Duration::ZERO),
             None => response,

@@ -18,7 +18,7 @@ use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::{Fact, RecordsInFlight, Wait, WhyResponse};
 use transaction_coordinator::TransactionWhy;
 use types::{ErrorCode, NodeId, PartitionIndex};
-use waits::{Explanation, FactValue, FlightState, QueueReport, Report, TransactionWait};
+use waits::{Explanation, FactValue, FlightState, QueueReport, Report, TeamWait, TransactionWait};
 
 use super::Handlers;
 use crate::authorizer::{CLUSTER_DENIED, Operation, Resource};
@@ -50,7 +50,7 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         authorizer.would_allow(&request.connection, Operation::Describe, Resource::Topic(topic))
     };
     let is_of_cluster = body.subject_type == NODE || (body.subject_type == STORAGE && body.name.is_empty());
-    let report = match body.subject_type {
+    let mut report = match body.subject_type {
         GROUP | QUEUE if !may_describe(Resource::Group(&body.name)) => {
             let message = "describing this group is not allowed".to_owned();
             Err((ErrorCode::GroupAuthorizationFailed, message))
@@ -90,7 +90,20 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         }
         unknown => Err((ErrorCode::InvalidRequest, format!("unknown subject type {unknown}"))),
     };
+    if let Ok(report) = &mut report {
+        report.waits.extend(team_waits(handlers, &body, request).iter().map(Explanation::from));
+    }
     exchange::answer(&request.header, &response(report))
+}
+
+fn team_waits(handlers: &Handlers, body: &WhyRequest, request: &Request) -> Vec<TeamWait> {
+    let limits = handlers.broker.team_limits();
+    match body.subject_type {
+        _ if handlers.broker.metadata().image().teams.is_empty() => Vec::new(),
+        PARTITION => limits.why_topic(&body.name, &handlers.visible_teams(request).0),
+        GROUP => Vec::from_iter(limits.why_group(&body.name, &handlers.visible_teams(request).0)),
+        _ => Vec::new(),
+    }
 }
 
 fn group(groups: &GroupCoordinator, group_id: &str, may_see: impl Fn(&str) -> bool) -> ReportResult {
@@ -219,6 +232,10 @@ fn node(Handlers { broker, tls, .. }: &Handlers, may_tell_of: impl Fn(&str) -> b
     let image = broker.metadata().image();
     let features = metadata::OWN_FEATURES.into_iter().filter(|name| image.features.level(name) > 0);
     report.list("features of Milena", features.map(str::to_owned));
+    report.list(
+        "nodes that ignore teams",
+        image.cluster.nodes_without(metadata::TEAMS).filter(|_| !image.teams.is_empty()),
+    );
     report.number("remote stores", broker.tiered_storage().is_some().into());
     // Without a leader of the quorum, nobody answers DescribeQuorum, which names them otherwise.
     let quorum = broker.controller().quorum();

@@ -6,6 +6,7 @@ pub(crate) mod alter_client_quotas;
 pub(crate) mod alter_configs;
 pub(crate) mod alter_partition;
 pub(crate) mod alter_partition_reassignments;
+mod alter_teams;
 pub(crate) mod alter_user_scram_credentials;
 pub(crate) mod assign_replicas_to_dirs;
 mod begin_quorum_epoch;
@@ -31,6 +32,7 @@ mod finish_switch;
 #[cfg(test)]
 mod following_test;
 pub(crate) mod incremental_alter_configs;
+mod lease_limits;
 mod link_metadata;
 pub(crate) mod list_partition_reassignments;
 #[cfg(test)]
@@ -186,6 +188,8 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::ALLOCATE_PRODUCER_IDS => {
             Box::pin(allocate_producer_ids::handle(controller, authorizer, request)).await
         }
+        api::private::ALTER_TEAMS => Box::pin(alter_teams::handle(controller, authorizer, request)).await,
+        api::private::LEASE_LIMITS => Box::pin(lease_limits::handle(controller, authorizer, request)).await,
         api::private::LINK_METADATA => Box::pin(link_metadata::handle(controller, authorizer, request)).await,
         api::private::RESTORE_METADATA => {
             Box::pin(restore_metadata::handle(controller, authorizer, request)).await

@@ -15,6 +15,7 @@ use linking::settings::{LinkSettings, Named, Values};
 use metadata::MetadataImage;
 use net::client::{ApiConnection, ApiConnectionSettings, ConnectionSettings};
 use protocol::link_codes::{LINKING_FEATURE, LinkAction};
+use protocol::messages::describe_cluster_request::DescribeClusterRequest;
 use protocol::messages::fetch_request::FetchRequest;
 use protocol::messages::metadata_request::MetadataRequest;
 use protocol::private_messages::link_record::LinkRecord;
@@ -103,6 +104,18 @@ impl Source {
         Refusal::check(listed.error_code)
             .map_err(|it| Refusal::new(ErrorCode::InvalidRequest, denied(it)))?;
         Ok(listed.links)
+    }
+
+    /// Its teams, and whether the link's user may see all of them; `None` if it does not support teams.
+    #[io::boxed]
+    pub(crate) async fn teams(&self) -> Result<Option<(teams::Teams, bool)>, Refusal> {
+        let broker = self.any_broker().await?;
+        if broker.newest_served(DescribeClusterRequest::API_KEY).is_none() {
+            return Ok(None);
+        }
+        let request =
+            DescribeClusterRequest { unknown_tagged_fields: teams::wire::question(), ..Default::default() };
+        Ok(teams::wire::teams(&broker.call(&request).await?.unknown_tagged_fields))
     }
 
     /// The brokers in its last metadata.

@@ -1,6 +1,6 @@
 //! Copies everything but records, in rounds. A dry round changes nothing, and is `milena link check`.
 //!
-//! A round reads the source's topics, then copies `acls`, so that no topic is readable without them, then `topics` with their settings,
+//! A round reads the source's topics, then copies `teams` and `acls`, so that no topic is readable without them, then `topics` with their settings,
 //! and then `group_settings` and the offsets of `groups`. What goes wrong for one topic or group becomes a finding, and holds up no other.
 //! Copies of the offsets of `deleted_groups` are removed. The findings are `stored` in the metadata, where a failover finds them without the
 //! source.
@@ -15,6 +15,7 @@ mod late;
 mod own_groups;
 mod readable;
 mod stored;
+mod teams;
 mod topics;
 
 use std::sync::Arc;
@@ -158,6 +159,7 @@ impl<'a> Round<'a> {
             round.judge_mirrors(&image).await;
             let chosen = round.chosen(&links.image());
             let groups = source.groups().await;
+            round.sync_teams(&chosen).await;
             let are_acls_copied = round.sync_acls(&chosen, groups.as_deref().unwrap_or_default()).await;
             round.sync_topics(&chosen, are_acls_copied).await;
             round.sync_group_settings(groups.as_deref().unwrap_or_default()).await;

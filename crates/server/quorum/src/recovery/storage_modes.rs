@@ -79,6 +79,7 @@ fn restore_internal_topics(image: &mut MetadataImage) {
         }
         let settings: &[_] = match topic {
             "__consumer_offsets" | "__transaction_state" => &[("cleanup.policy", "compact")],
+            types::USAGE_TOPIC => &[("cleanup.policy", "compact,delete"), ("retention.ms", "34560000000")],
             _ => &[("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")],
         };
         for &(name, value) in settings {

@@ -14,6 +14,7 @@ pub(crate) mod shard_replies;
 pub(crate) mod share_members;
 pub(crate) mod share_state;
 pub(crate) mod stand_in;
+pub(crate) mod team_reads;
 pub(crate) mod throttling;
 pub(crate) mod topology_descriptions;
 pub(crate) mod transaction_replies;

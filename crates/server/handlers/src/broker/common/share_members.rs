@@ -28,7 +28,7 @@ pub(crate) type Acknowledged = BTreeMap<TopicIdPartition, Result<(), Refusal>>;
 /// A ShareFetch or ShareAcknowledge request, with the services that both handlers use.
 #[derive(Clone, Copy)]
 pub(crate) struct ShareCall<'a> {
-    pub(crate) partitions: &'a Partitions,
+    pub(crate) partitions: &'a Arc<Partitions>,
     pub(crate) share_groups: &'a Arc<ShareGroups>,
     pub(crate) diskless: Option<&'a Arc<broker::diskless::Diskless>>,
     pub(crate) authorizer: &'a Authorizer,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use broker::delayed::FetchEntry;
-use broker::fetch::{FetchResult, FetchService};
+use broker::fetch::{FetchResult, FetchService, records_bytes};
 use broker::fetch_sessions::ResultSummary;
 use broker::{AppliedMetadata, FetchDecision, TopicKey};
 use io::FileRegion;
@@ -57,6 +57,11 @@ impl Call {
             }
         }
         fetch.note_sent(entries, &results, self.follower);
+        if let Some(team) = &mut self.team {
+            team.note_sent(
+                entries.iter().map(|entry| &*entry.partition).zip(results.iter().map(records_bytes)),
+            );
+        }
         if let Some(meter) = &self.meter {
             meter.note_sent(entries, &results);
         }

@@ -1,8 +1,11 @@
 //! The answer to a Produce request: at once, or when the in-sync replicas have the records.
 
+use std::mem::take;
+
 use broker::AppliedMetadata;
 use broker::partition::PartitionAppendError;
 use broker::produce::{AcknowledgementError, Appends, ProduceOutcome};
+use broker::teams::Direction;
 use net::{Answer, CloseReason, RequestHeader};
 use protocol::messages::produce_request::TopicProduceData;
 use protocol::messages::produce_response::{BatchIndexAndErrorMessage, LeaderIdAndEpoch, ProduceResponse};
@@ -23,6 +26,22 @@ impl Call<'_> {
         partition.error_message = refusal.message;
         if refusal.error == ErrorCode::NotLeaderOrFollower {
             self.tell_leader(place, refusal.leader);
+        }
+    }
+
+    /// Removes the entries that have a refusal.
+    pub(super) fn refuse_entries(&mut self, refusals: Vec<Option<Refusal>>) {
+        let entries =
+            take(&mut self.entries).into_iter().zip(take(&mut self.places)).zip(take(&mut self.transactions));
+        for (((entry, place), transaction), refusal) in entries.zip(refusals) {
+            match refusal {
+                None => {
+                    self.entries.push(entry);
+                    self.places.push(place);
+                    self.transactions.push(transaction);
+                }
+                Some(refusal) => self.refuse_one(place, refusal),
+            }
         }
     }
 
@@ -47,6 +66,11 @@ impl Call<'_> {
     pub(super) fn answer(mut self, Appends { outcomes, unacknowledged }: Appends) -> Handled {
         for (index, outcome) in outcomes.into_iter().enumerate() {
             self.record(index, outcome);
+        }
+        for ((topic, partition), charge) in &self.charges {
+            if self.response.responses[*topic].partition_responses[*partition].error_code == 0 {
+                charge.count(Direction::Write);
+            }
         }
         let client = || peer::waiting_client(self.request);
         if self.acks == 0 {

@@ -35,24 +35,14 @@ impl Call<'_> {
         };
         let to_verify: Vec<ToVerify> = asked.iter().map(to_verify).collect();
         let verified = verifier.verify(transactional_id, producer, &to_verify, joining(version)).await;
-        let mut refusals = vec![None; self.entries.len()];
+        let mut refusals = Vec::from_iter(self.entries.iter().map(|_| None));
         for (at, verified) in asked.into_iter().zip(verified) {
             match verified {
                 Ok(guard) => self.entries[at].guard = guard,
-                Err(error) => refusals[at] = Some(error),
+                Err(error) => refusals[at] = Some(unverified(&error, version)),
             }
         }
-        let entries = std::mem::take(&mut self.entries);
-        let places = std::mem::take(&mut self.places);
-        for ((entry, place), refusal) in entries.into_iter().zip(places).zip(refusals) {
-            match refusal {
-                None => {
-                    self.entries.push(entry);
-                    self.places.push(place);
-                }
-                Some(error) => self.refuse_one(place, unverified(&error, version)),
-            }
-        }
+        self.refuse_entries(refusals);
     }
 }
 

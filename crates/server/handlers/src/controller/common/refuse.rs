@@ -39,6 +39,7 @@ pub(crate) fn all(request: &Request, refusal: Refusal) -> Handled {
         api::REMOVE_RAFT_VOTER => crate::controller::remove_raft_voter::refuse(request, refusal),
         api::UNREGISTER_BROKER => crate::controller::unregister_broker::refuse(request, refusal),
         api::UNREGISTER_CONTROLLER => crate::controller::unregister_controller::refuse(request, refusal),
+        api::private::ALTER_TEAMS => crate::controller::alter_teams::refuse(request, refusal),
         key => Err(routes::unserved(key)),
     }
 }
