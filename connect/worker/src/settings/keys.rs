@@ -34,7 +34,7 @@ pub const WORKER_KEYS: &[Key] = &[
     .default(LoginDemand::VALUES[0]),
     Key::string(
         "milena.team.",
-        "[Teams](connect.md#teams) that manage their own connectors: `NAME.classes`, `NAME.directories`, `NAME.sasl.mechanism` and `NAME.sasl.jaas.config`.",
+        "[Teams](connect.md#teams) that manage their own connectors: `NAME.prefix`, `NAME.classes`, `NAME.directories`, `NAME.sasl.mechanism` and `NAME.sasl.jaas.config`.",
     ),
     Key::string(
         "milena.audit.",

@@ -1,4 +1,4 @@
-//! Teams that manage their own connectors. The connectors of the team `shop` are those whose names begin with `shop-`.
+//! Teams that manage their own connectors. The connectors of the team `shop` are those whose names begin with its prefix, by default `shop-`.
 //!
 //! *Invariant:* a team's connector has only the team's login, files and classes, and no secret of the worker, even if an administrator created it.
 
@@ -17,6 +17,7 @@ pub(crate) struct Teams(Vec<Team>);
 
 pub(crate) struct Team {
     name: String,
+    prefix: String,
     classes: Vec<String>,
     pub(crate) directories: Directories,
     /// It replaces the worker's login in every client.
@@ -38,14 +39,19 @@ impl Teams {
             Team::read(name, below(&all, &format!("{name}.")), of_worker)
                 .map_err(|it| it.prefixed(&format!("{PREFIX}{name}.")))
         };
-        names.into_iter().map(team).collect::<Result<_, _>>().map(Self)
+        let teams = names.into_iter().map(team).collect::<Result<Vec<_>, _>>()?;
+        let mut prefixes = BTreeSet::new();
+        match teams.iter().find(|team| !prefixes.insert(&team.prefix)) {
+            Some(team) => {
+                Err(Problems::of(&format!("{PREFIX}{}.prefix", team.name), "another team has this prefix"))
+            }
+            None => Ok(Self(teams)),
+        }
     }
 
-    /// The team of a connector. Of `shop` and `shop-eu`, the longer name counts.
+    /// The team of a connector. Of `shop-` and `shop-eu-`, the longer prefix counts.
     pub(crate) fn of(&self, connector: &str) -> Option<&Team> {
-        self.0
-            .iter()
-            .rfind(|team| connector.strip_prefix(&team.name).is_some_and(|rest| rest.starts_with('-')))
+        self.0.iter().filter(|team| connector.starts_with(&team.prefix)).max_by_key(|team| team.prefix.len())
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -61,6 +67,10 @@ impl Teams {
 impl Team {
     fn read(name: &str, mut keys: Config, of_worker: &Directories) -> Result<Self, Problems> {
         let roots = super::canonical_paths("directories", &keys.remove("directories").unwrap_or_default())?;
+        let prefix = keys.remove("prefix").unwrap_or_else(|| format!("{name}-"));
+        if prefix.is_empty() {
+            return Err(Problems::of("prefix", "needs a value"));
+        }
         let mut needed = |key| keys.remove(key).ok_or_else(|| Problems::of(key, "needs a value"));
         let classes =
             Vec::from_setting(&needed("classes")?).map_err(|reason| Problems::of("classes", reason))?;
@@ -70,6 +80,7 @@ impl Team {
         }
         Ok(Self {
             name: name.to_owned(),
+            prefix,
             classes,
             login,
             directories: Directories { roots, ..of_worker.clone() },
@@ -78,7 +89,7 @@ impl Team {
 
     /// A member has the right Alter on this name of a topic, which is the prefix of the team's connectors.
     pub(crate) fn guard(&self) -> String {
-        format!("{}-", self.name)
+        self.prefix.clone()
     }
 
     /// Refuses what would lead a connector out of its team.

@@ -182,6 +182,14 @@ pub enum Command {
         #[command(subcommand)]
         verb: UserVerb,
     },
+    /// Teams: owners of prefixes, their members and their limits
+    Team {
+        /// The verb.
+        #[command(subcommand)]
+        verb: commands::team::TeamVerb,
+    },
+    /// Show who stores, writes and reads how much, and which topics are idle
+    Usage(commands::usage::UsageArguments),
     /// Delegation tokens: expiring credentials for jobs
     Token {
         /// The verb.

@@ -27,7 +27,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
             "kubernetes",
         ],
     ),
-    ("Secure a cluster", &["security", "user", "acl", "token", "audit"]),
+    ("Secure a cluster", &["security", "user", "acl", "team", "usage", "token", "audit"]),
     ("Files of a node", &["storage", "log"]),
     ("This tool", &["ctx", "kafka", "completions", "man", "licenses"]),
 ];

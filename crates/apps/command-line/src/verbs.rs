@@ -44,6 +44,8 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Rule { verb } => rule::perform(&verb, &Caller::Shell),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
+        Command::Team { verb } => commands::team::perform(&verb, &Caller::Shell),
+        Command::Usage(arguments) => commands::usage::usage(&arguments, &Caller::Shell),
         Command::Token { verb } => token::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),
         Command::Audit(arguments) => audit::audit(&arguments, &Caller::Shell),

@@ -81,6 +81,16 @@ pub fn features() -> ArgValueCandidates {
     })
 }
 
+/// Its teams.
+pub fn teams() -> ArgValueCandidates {
+    ArgValueCandidates::new(|| {
+        candidates(async |admin| {
+            let (teams, _) = admin.describe_teams().await?.unwrap_or_default();
+            Ok(teams.iter().map(|team| team.name().to_owned()).filter(|name| !name.is_empty()).collect())
+        })
+    })
+}
+
 /// Its users with SCRAM credentials.
 pub fn scram_users() -> ArgValueCandidates {
     ArgValueCandidates::new(|| {

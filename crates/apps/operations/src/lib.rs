@@ -40,5 +40,6 @@ pub mod rights;
 mod services;
 pub mod shortfall;
 pub mod snapshot;
+pub mod teams;
 pub mod tiering;
 pub mod workers;

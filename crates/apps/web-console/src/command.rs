@@ -51,6 +51,9 @@ enum Noun {
     #[command(subcommand)]
     Schema(schema::SchemaVerb),
     #[command(subcommand)]
+    Team(commands::team::TeamVerb),
+    Usage(commands::usage::UsageArguments),
+    #[command(subcommand)]
     Topic(topic::TopicVerb),
     #[command(subcommand)]
     Txn(txn::TxnVerb),
@@ -211,6 +214,8 @@ impl Command {
             Noun::Quota(verb) => quota::perform(verb, caller),
             Noun::Rule(verb) => rule::perform(verb, caller),
             Noun::Schema(verb) => schema::perform(verb, caller),
+            Noun::Team(verb) => commands::team::perform(verb, caller),
+            Noun::Usage(arguments) => commands::usage::usage(arguments, caller),
             Noun::Topic(verb) => topic::perform(verb, caller),
             Noun::Link(verb) => link::perform(verb, caller),
             Noun::Txn(verb) => txn::perform(verb, caller),

@@ -10,8 +10,8 @@ use web_api::Response;
 use crate::html::{Page, Place};
 use crate::pages::{
     access, analysis, audit, bus, bus_letters, connector, connectors, export, flow, groups, jms, links,
-    moves, nodes, overview, queue, record, records, rule, streams, subject, subjects, tail, topic, topics,
-    transactions,
+    moves, nodes, overview, queue, record, records, rule, streams, subject, subjects, tail, teams, topic,
+    topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -125,6 +125,8 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/moves", "Moves between brokers and disks with their time left, and all data directories", &[], moves::show),
     page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
     page("/users", "The users with SCRAM credentials", &[FIND], access::users),
+    page("/teams", "The teams with their sizes and limits, and the default limits", &[], teams::teams),
+    page("/usage", "Bytes stored, written and read", &[("by", "team, topic or user; the default is team."), ("since", "The start of the period, such as 30d; the default is 24h."), ("idle", "Only the topics that nobody has used for this long, such as 30d.")], teams::usage),
     page("/quotas", "The quotas of users, clients and addresses", &[], access::quotas),
     page("/audit", "The latest events of the audit trail", AUDIT, audit::show),
     Route { path: "/topics/{topic}/records.jsonl", summary: "All records that a search finds, in the form of milena consume --json", parameters: SEARCH, show: Show::Other("application/jsonl", export::lines) },

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
+use client::admin::teams::TopicUsage;
 use client::admin::{
     Admin, ConfigEntry, ConfigResource, ConfigSource, PartitionDescription, ResourceType, TopicDescription,
 };
@@ -11,7 +12,7 @@ use operations::caller::Caller;
 use operations::connect::with_short_timeouts;
 use operations::extent::{self, Extent};
 use operations::replicas::{self, TopicReplicas, Trouble};
-use operations::{completion, missing};
+use operations::{completion, missing, teams};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::{PartitionIndex, TopicPartition};
@@ -22,6 +23,8 @@ const FACTS: &[Column] = &[
     column("internal", "internal"),
     column("replication factor", "replication_factor"),
     column("records", "records"),
+    column("size", "stored_bytes"),
+    column("team", "team"),
     column("configs", "configs"),
 ];
 
@@ -59,14 +62,15 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
         let extents = extent::of_partitions(&with_short_timeouts(admin), partitions).await?;
         let is_any_behind = replicas::is_any_behind(found.iter().map(|(_, topic)| topic));
         let adding = replicas::adding(admin, is_any_behind).await;
-        let mut items = Vec::new();
+        let (mut items, sizes) = (Vec::new(), teams::sizes(admin).await);
         for (name, topic) in found {
             let extent = |index| extents.get(&TopicPartition::new(name.as_str(), index)).copied();
+            let usage = teams::of_topic(&sizes, &name);
             match keys(admin, &name).await {
-                Ok(keys) => items.push(item(topic, keys, extent, &adding)),
+                Ok(keys) => items.push(item((topic, usage), keys, extent, &adding)),
                 // A page can show the partitions to somebody who may not see the settings.
                 Err(failure) if failure.is_denied() && matches!(caller, Caller::Program(_)) => {
-                    items.push(item(topic, Vec::new(), extent, &adding));
+                    items.push(item((topic, usage), Vec::new(), extent, &adding));
                     failures.push(failure);
                 }
                 Err(failure) => failures.push(failure),
@@ -92,7 +96,7 @@ async fn keys(admin: &Admin, topic: &str) -> Result<Vec<ConfigEntry>, Failure> {
 
 /// `extent` has the offsets of each partition that is available.
 fn item(
-    topic: TopicDescription,
+    (topic, usage): (TopicDescription, Option<&TopicUsage>),
     keys: Vec<ConfigEntry>,
     extent: impl Fn(PartitionIndex) -> Option<Extent>,
     adding: &BTreeMap<TopicPartition, usize>,
@@ -124,6 +128,8 @@ fn item(
                 .sum::<Option<i64>>()
                 .into(),
         ),
+        ("stored_bytes", usage.and_then(teams::stored_bytes).map(Value::bytes).into()),
+        ("team", usage.map(|it| &*it.team).filter(|team| !team.is_empty()).into()),
         ("configs", Value::Object(configs.collect())),
         (
             "partitions",

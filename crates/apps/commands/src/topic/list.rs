@@ -3,6 +3,7 @@
 use clap::Args;
 use operations::arguments::{AskArguments, patterns};
 use operations::caller::Caller;
+use operations::teams;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
@@ -12,6 +13,8 @@ const COLUMNS: &[Column] = &[
     column("NAME", "name"),
     column("PARTITIONS", "partitions"),
     column("REPLICAS", "replication_factor"),
+    column("SIZE", "stored_bytes"),
+    column("TEAM", "team"),
     wide("ID", "id"),
     wide("INTERNAL", "internal"),
 ];
@@ -31,17 +34,21 @@ pub struct ListArguments {
 }
 
 pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let mut topics = caller.ask(&arguments.ask, async |admin| Ok(admin.list_topics().await?))?;
+    let (mut topics, sizes) = caller
+        .ask(&arguments.ask, async |admin| Ok((admin.list_topics().await?, teams::sizes(admin).await)))?;
     topics.sort_by_key(|topic| is_of_services(&topic.name));
     let text = arguments.text.as_deref().unwrap_or_default();
     let items = topics
         .into_iter()
         .filter(|topic| (arguments.internal || !topic.is_internal) && patterns::is_meant(text, &topic.name))
         .map(|topic| {
+            let usage = teams::of_topic(&sizes, &topic.name);
             Value::object([
                 ("name", topic.name.into()),
                 ("partitions", topic.partitions.into()),
                 ("replication_factor", topic.replication_factor.into()),
+                ("stored_bytes", usage.and_then(teams::stored_bytes).map(Value::bytes).into()),
+                ("team", usage.map(|it| &*it.team).filter(|team| !team.is_empty()).into()),
                 ("id", topic.id.to_string().into()),
                 ("internal", topic.is_internal.into()),
             ])

@@ -45,6 +45,7 @@ mod storage_modes;
 mod super_users;
 mod terminal;
 mod tiers;
+mod teams;
 mod tokens;
 mod txn;
 mod user_groups;

@@ -27,6 +27,7 @@ mod schemas_topic;
 mod services;
 mod silent_broker;
 mod storage;
+mod teams;
 mod token_keys;
 mod way_back;
 
@@ -99,6 +100,7 @@ async fn nodes(
     let reports = storage::check(&present, &facts, &mut findings).await;
     findings.extend(or_unanswered("backup", backup::check(&present, &facts, &reports).await));
     findings.extend(or_unanswered("links", links::check(&present, &facts).await));
+    findings.extend(or_unanswered("teams", teams::check(&present, &facts).await));
     findings.extend(way_back::check(&facts, &reports, registered));
     (merged(findings), facts)
 }

@@ -22,7 +22,14 @@ const QUESTION: [Field; 6] = [
 ];
 
 pub(super) fn page(visit: &Visit) -> Page {
-    let tabs = [("ACLs", "/acls"), ("Users", "/users"), ("Quotas", "/quotas"), ("Audit trail", "/audit")];
+    let tabs = [
+        ("ACLs", "/acls"),
+        ("Users", "/users"),
+        ("Teams", "/teams"),
+        ("Usage", "/usage"),
+        ("Quotas", "/quotas"),
+        ("Audit trail", "/audit"),
+    ];
     let mut page = Page::new(Place::Access, "Access");
     page.tabs = tabs.map(|(text, path)| visit.link(text, path)).into();
     page

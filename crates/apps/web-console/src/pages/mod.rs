@@ -34,6 +34,7 @@ pub(crate) mod streams;
 pub(crate) mod subject;
 pub(crate) mod subjects;
 pub(crate) mod tail;
+pub(crate) mod teams;
 pub(crate) mod topic;
 pub(crate) mod topics;
 pub(crate) mod transactions;
