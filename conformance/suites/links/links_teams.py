@@ -1,0 +1,68 @@
+"""Teams travel with a link and its failback, and Apache Kafka takes over a directory that has some (docs/teams-reference.md)."""
+
+import json
+from typing import Any
+
+from harness import processes
+from harness.checks import case, equal, search
+from harness.clients import kcat
+from harness.nodes import brokers, kafka
+from harness.nodes.links import SECONDS, Link, lines, milena, refused
+from harness.security import protection
+
+MILENA_ONLY = "Kafka has no teams"
+SECURED = {**protection.AUTHORIZER, "super.users": "User:ANONYMOUS"}
+
+
+def teams(node: brokers.Node) -> dict[str, object]:
+    listed = json.loads(milena(node, "team", "list", "-o", "json"))
+    return {team["name"]: (team["members"], team["limits"]["partitions"]) for team in listed}
+
+
+def await_teams(node: brokers.Node, expected: dict[str, object]) -> None:
+    processes.wait_until(lambda: teams(node) == expected, SECONDS, f"the teams {expected}", pause=0.1)
+
+
+def create_teams(node: brokers.Node) -> None:
+    milena(node, "topic", "create", "risk.scores", "--partitions", 3)
+    for line in (
+        "team defaults --partitions 2",
+        "team create risk --members ann,eve --storage 1GB",
+        "team create shop --members bob",
+        "team create unrelated",
+        "team share risk.scores --with shop",
+    ):
+        milena(node, *line.split())
+    kcat.produce(node, "risk.scores", lines(10))
+
+
+def run(world: Any) -> None:
+    with brokers.Milena(overrides=SECURED) as main, brokers.Milena(overrides=SECURED) as standby:
+        shop = {"shop": (["User:bob"], 2)}
+        with case("a link copies the owner of its topics and its readers, and a mirror may be outside the copied limits"):
+            create_teams(main)
+            link = Link(standby).create(main)
+            await_teams(standby, {"risk": (["User:ann", "User:eve"], 2), **shop})
+            link.await_copy(main, "risk.scores", 3)
+            refused(standby, "change it in the source", "team", "set", "risk", "--add", "mallory")
+            milena(main, "team", "set", "risk", "--remove", "eve")
+            await_teams(standby, {"risk": (["User:ann"], 2), **shop})
+            equal("User:eve" in milena(standby, "acl", "list"), False, "whether eve keeps an ACL")
+        with case("a member who is removed after the failover does not return with the failback"):
+            link.do("promote")
+            milena(standby, "team", "set", "risk", "--remove", "ann", "--add", "carol")
+            milena(main, "link", "reverse", "back", "--from", standby.bootstrap, "--yes", "-c", "sync.interval.ms=200")
+            await_teams(main, {"risk": (["User:carol"], 2), **shop, "unrelated": ([], 2)})
+            equal("User:ann" in milena(main, "acl", "list"), False, "whether ann keeps an ACL")
+    with case("Kafka takes over with the members' ACLs, and Milena has the teams again afterwards"), brokers.Milena(overrides=SECURED) as node:
+        create_teams(node)
+        before = teams(node)
+        often = {"metadata.log.max.record.bytes.between.snapshots": 1024}
+        with node.away(), brokers.Oracle(node.data, SECURED | often) as oracle:
+            search(r"name=risk\., patternType=PREFIXED", kafka.tool("kafka-acls", "--bootstrap-server", oracle.bootstrap, "--list"))
+            equal(len(kcat.consume(oracle, "risk.scores")), 10, "the records")
+            refused(oracle, "does not support teams", "team", "list")
+            milena(oracle, "topic", "create", "risk.more", "--partitions", 20)
+            processes.wait_until(lambda: oracle.said("Finished snapshot") or oracle.said("Successfully wrote snapshot"), SECONDS, "a snapshot")
+            oracle.stop()
+        equal(teams(node), before, "the teams")
