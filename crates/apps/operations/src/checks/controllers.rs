@@ -10,6 +10,9 @@ use super::{cluster_time, moves, new_topics, or_unanswered};
 use crate::controllers::{self, FIRST_FETCHES, TriedController, has_fetched_lately};
 use crate::reached::Reached;
 
+const ADD_CONTROLLERS: &str = "run three controllers: milena start --join HOST:PORT adds one to a cluster that started as a single node; \
+     for other clusters, see \"Add or remove a controller\" in the manual";
+
 /// Checks the controllers, their time, and the moves that they have under way. `asked`: the brokers that answer.
 pub(super) async fn check(
     admin: &Admin,
@@ -54,8 +57,11 @@ fn voters(quorum: &QuorumDescription, brokers: usize) -> Finding {
              and the loss of its disk stops the cluster",
             quorum.leader
         );
-        let help = "add two controllers, as \"Adding and removing controllers\" in the manual describes";
-        return Finding::new("controller", State::Warning, text).help(help);
+        return Finding::new("controller", State::Warning, text).help(ADD_CONTROLLERS);
+    }
+    if all == 2 && missing.is_empty() {
+        let text = "the cluster has two controllers and needs both: while either is down, partitions get no new leaders";
+        return Finding::new("controller", State::Warning, text).help(ADD_CONTROLLERS);
     }
     let Some(first) = missing.first() else {
         let text = format!(
@@ -139,6 +145,8 @@ mod tests {
             [1, 2].map(|brokers| voters(&quorum(&[50_000]), brokers).state),
             [State::Fine, State::Warning]
         );
+        let found = voters(&quorum(&[50_000, 49_900]), 3);
+        assert!(found.state == State::Warning && found.text.contains("two controllers"), "{found:?}");
         let found = voters(&quorum(&[50_000, 49_900, 9_000]), 3);
         assert!(found.text.starts_with("controller 3 does not respond: without another one"), "{found:?}");
         assert_eq!(
