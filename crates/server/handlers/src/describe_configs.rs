@@ -122,7 +122,11 @@ fn describe(
             }
         },
         BROKER if name.is_empty() => settings.of_all_brokers(),
-        BROKER if name.parse() == Ok(settings.node_id.0) => settings.of_this_node(),
+        BROKER if name.parse() == Ok(settings.node_id.0) => {
+            let mut entries = settings.of_this_node();
+            entries.push(version());
+            entries
+        }
         BROKER_LOGGER if name.parse() == Ok(settings.node_id.0) => (settings.loggers)(),
         CLIENT_METRICS if name.is_empty() => {
             return Err(invalid("the name of a subscription is empty".to_owned()));
@@ -137,6 +141,20 @@ fn describe(
         other => return Err(invalid(format!("resources of type {other} have no settings here"))),
     };
     Ok(entries)
+}
+
+/// The release of this node, for `milena node list`. Kafka's protocol has no field for it.
+fn version() -> DescribedConfig {
+    DescribedConfig {
+        name: "milena.version".to_owned(),
+        value: Some(env!("CARGO_PKG_VERSION").to_owned()),
+        source: ConfigSource::Default,
+        synonyms: Vec::new(),
+        key_type: Some(KeyType::Text),
+        is_sensitive: false,
+        is_read_only: true,
+        doc: Some("The release of Milena that this node runs. It cannot be set."),
+    }
 }
 
 fn to_result(entry: DescribedConfig, body: &DescribeConfigsRequest) -> DescribeConfigsResourceResult {

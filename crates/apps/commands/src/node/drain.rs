@@ -17,7 +17,7 @@ use terminal::failure::Failure;
 use terminal::output::words;
 use types::{NodeId, TopicPartition};
 
-use super::default_factor;
+use super::{default_factor, votes};
 
 #[derive(Args, Clone, Debug)]
 pub struct DrainArguments {
@@ -29,8 +29,19 @@ pub struct DrainArguments {
     #[arg(long, conflicts_with = "throttle")]
     pub stop: bool,
 
+    /// If too few brokers remain, also remove replicas of topics with a fixed replication factor. They do not return by themselves.
+    #[arg(long, conflicts_with = "stop")]
+    pub reduce_replicas: bool,
+
     #[command(flatten)]
     pub moving: MoveArguments,
+}
+
+/// The topics that lose a replica if no broker is left for it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shrinking {
+    DefaultFactor,
+    AllTopics,
 }
 
 pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(), Failure> {
@@ -44,7 +55,9 @@ pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(
             stop::uncordon(&look, &mut work, &nodes);
             return stop::stop(admin, caller, &look, work, &moving.change).await;
         }
-        let plan = plan(admin, &look, &nodes).await?;
+        let shrinking =
+            if arguments.reduce_replicas { Shrinking::AllTopics } else { Shrinking::DefaultFactor };
+        let plan = plan(admin, &look, &nodes, shrinking).await?;
         let mut work = Work::of_plan(&plan);
         if cordon::is_supported(admin).await? {
             let before = nodes.iter().filter_map(|node| Some((*node, cordon::of(look.reports.get(node)?))));
@@ -59,7 +72,7 @@ pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(
         let (nodes, rate) = (nodes.clone(), moving.rate());
         caller
             .carry_on(admin, async move |admin, progress| {
-                until_empty(admin, &nodes, work, rate, progress).await
+                until_empty(admin, &nodes, shrinking, work, rate, progress).await
             })
             .await
     })
@@ -69,35 +82,46 @@ pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(
 async fn until_empty(
     admin: &Admin,
     nodes: &[NodeId],
+    shrinking: Shrinking,
     mut work: Work,
     rate: Rate,
     progress: Progress,
 ) -> Result<(), Failure> {
-    loop {
+    let look = loop {
         carry_out::finish(admin, &work, progress).await?;
         let look = Look::take(admin).await?;
         work = leaving(&look, nodes);
         if work.is_empty() {
-            work.moves = plan(admin, &look, nodes).await?.moves;
+            work.moves = plan(admin, &look, nodes, shrinking).await?.moves;
             if work.is_empty() {
-                break;
+                break look;
             }
             carry_out::begin(admin, &look, &work, rate).await?;
         }
+    };
+    release(admin, &look, nodes, progress).await
+}
+
+/// Removes the votes without which the empty `nodes` could not stop, and tells what to do with each node.
+async fn release(admin: &Admin, look: &Look, nodes: &[NodeId], progress: Progress) -> Result<(), Failure> {
+    // Nodes that were drained earlier may stop at any time, too.
+    let is_empty = |id: NodeId| look.logs().all(|(node, ..)| node != id);
+    let earlier =
+        look.reports.iter().filter(|(id, report)| cordon::of(report) == [cordon::ALL] && is_empty(**id));
+    let drained: BTreeSet<NodeId> = earlier.map(|(id, _)| id).chain(nodes).copied().collect();
+    let brokers: Vec<NodeId> = look.cluster.nodes.iter().map(|node| node.id).collect();
+    let mut quorum = admin.describe_quorum().await.ok();
+    if let Some(quorum) = &mut quorum {
+        for voter in votes::to_remove(quorum, &drained, &brokers) {
+            admin.remove_voter(voter.node, voter.directory_id).await?;
+            quorum.voters.retain(|it| it.node != voter.node);
+            progress.tell(format!(
+                "node {} no longer votes, so that the remaining controllers keep their quorum",
+                voter.node
+            ));
+        }
     }
-    let quorum = admin.describe_quorum().await.ok();
-    for node in nodes {
-        let voters =
-            quorum.as_ref().map(|it| &it.voters).filter(|voters| voters.iter().any(|it| it.node == *node));
-        progress.tell(match voters.map(Vec::len) {
-            None => format!("node {node} is empty. Stop it, and then: milena node unregister {node}"),
-            Some(1) => format!("node {node} is empty, but it is the only controller: the cluster needs it"),
-            Some(_) => format!(
-                "node {node} is empty. It is also a controller, and hands over when it stops; \
-                 milena node unregister {node} --controller takes its vote away before"
-            ),
-        });
-    }
+    nodes.iter().for_each(|node| progress.tell(votes::next_step(quorum.as_ref(), &drained, *node)));
     Ok(())
 }
 
@@ -108,7 +132,7 @@ fn leaving(look: &Look, nodes: &[NodeId]) -> Work {
     Work { moves, ..Work::default() }
 }
 
-async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId]) -> Result<Plan, Failure> {
+async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId], shrinking: Shrinking) -> Result<Plan, Failure> {
     let mut load = look.load_for_plan(admin).await?;
     // One that was unregistered too early may still be named by partitions.
     let is_named = |node: &&NodeId| load.partitions.iter().any(|partition| partition.replicas.contains(node));
@@ -116,9 +140,18 @@ async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId]) -> Result<Plan, Fail
     if let Ok(plan) = balance::drain(&load, nodes) {
         return Ok(plan);
     }
-    let shrinking = default_factor::topics(admin, look).await?;
-    load.partitions.iter_mut().for_each(|it| it.may_shrink = shrinking.contains(&*it.name.topic));
-    balance::drain(&load, nodes).map_err(|obstacles| refusal(cannot_leave(&obstacles)))
+    load.partitions.iter_mut().for_each(|it| it.may_shrink = true);
+    let reduced = balance::drain(&load, nodes).map_err(|obstacles| refusal(cannot_leave(&obstacles)))?;
+    if shrinking == Shrinking::AllTopics {
+        return Ok(reduced);
+    }
+    let following = default_factor::topics(admin, look).await?;
+    load.partitions.iter_mut().for_each(|it| it.may_shrink = following.contains(&*it.name.topic));
+    balance::drain(&load, nodes).map_err(|obstacles| {
+        let ids = nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
+        let step = format!("To continue with fewer replicas: milena node drain {ids} --reduce-replicas");
+        refusal(format!("{}\n{step}", cannot_leave(&obstacles)))
+    })
 }
 
 /// A line for each obstacle, with its topics.
@@ -130,14 +163,17 @@ fn cannot_leave(obstacles: &[(TopicPartition, Obstacle)]) -> String {
     let lines = topics.into_iter().map(|(obstacle, topics)| {
         let why = match obstacle {
             Obstacle::TooFewBrokers(1) => "no other broker can take replicas; add one".to_owned(),
-            Obstacle::TooFewBrokers(replicas) => format!(
-                "{replicas} replicas need {replicas} other brokers; add one, or milena topic alter TOPIC --replication-factor {}",
-                replicas - 1
+            Obstacle::TooFewBrokers(replicas) => {
+                format!("{replicas} replicas need {replicas} other brokers; add one")
+            }
+            Obstacle::Down(node) => format!(
+                "would lose a replica while node {node} is down; start it, or milena node unregister {node}"
             ),
-            Obstacle::Down(node) => format!("would lose a replica while node {node} is down; start it, or milena node unregister {node}"),
             Obstacle::Offline => "no leader to copy from; milena partition list --troubled".to_owned(),
             Obstacle::Moving => "another move is under way; milena balance --wait".to_owned(),
-            Obstacle::Unassignable(node) => format!("node {node} has a replica, and is cordoned or unregistered; drain it, too"),
+            Obstacle::Unassignable(node) => {
+                format!("node {node} has a replica, and is cordoned or unregistered; drain it, too")
+            }
             Obstacle::NoRoom => "no other broker has room; milena node disks".to_owned(),
             Obstacle::NoStore => format!("tiered, and too few other brokers have {HAS_STORE}=true"),
         };

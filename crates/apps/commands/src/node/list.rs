@@ -1,12 +1,19 @@
 //! `milena node list`.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use client::admin::FencedBrokers;
 use operations::arguments::AskArguments;
 use operations::caller::Caller;
+use operations::connect::with_short_timeouts;
+use operations::reached::Reached;
 use operations::{reached, replicas};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
+use types::NodeId;
+
+use super::{facts, votes};
 
 const COLUMNS: &[Column] = &[
     column("NODE", "name"),
@@ -16,6 +23,7 @@ const COLUMNS: &[Column] = &[
     column("LEADERS", "leaders"),
     column("REPLICAS", "replicas"),
     column("IN-SYNC", "in_sync_replicas"),
+    column("VERSION", "version"),
 ];
 
 #[derive(Args, Clone, Debug)]
@@ -25,23 +33,45 @@ pub struct ListArguments {
 }
 
 pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let (cluster, reached, topics) = caller.ask(&arguments.ask, async |admin| {
+    let items = caller.ask(&arguments.ask, async |admin| {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         let reached = reached::brokers(admin, &cluster).await;
-        Ok((cluster, reached, replicas::of_cluster(admin).await?))
+        let shares = replicas::shares(&replicas::of_cluster(admin).await?);
+        let share = |node: NodeId| shares.get(&node).copied().unwrap_or_default();
+        let running =
+            cluster.nodes.iter().filter(|it| !it.is_fenced && reached.get(&it.id) == Some(&Reached::Answers));
+        let facts = facts::of(admin, &running.map(|node| node.id).collect::<Vec<_>>()).await;
+        let drained = facts.iter().filter(|(node, facts)| facts.is_cordoned && share(**node).replicas == 0);
+        let drained: BTreeSet<NodeId> = drained.map(|(node, _)| *node).collect();
+        let quorum = match drained.is_empty() {
+            true => None,
+            false => with_short_timeouts(admin).describe_quorum().await.ok(),
+        };
+        let items = cluster.nodes.iter().map(|node| {
+            let (share, is_drained) = (share(node.id), drained.contains(&node.id));
+            let can_stop =
+                quorum.as_ref().filter(|_| is_drained).map(|it| votes::can_stop(it, &drained, node.id));
+            let state = reached::state(node, &reached);
+            let words = match can_stop {
+                Some(true) => "drained, can be stopped",
+                Some(false) => "drained, needed as a controller",
+                None if is_drained => "drained",
+                None => state,
+            };
+            Value::object([
+                ("name", node.id.into()),
+                ("address", node.address().into()),
+                ("rack", node.rack.clone().into()),
+                ("state", Value::from(state).in_words(words.to_owned())),
+                ("leaders", share.leaders.into()),
+                ("replicas", share.replicas.into()),
+                ("in_sync_replicas", share.in_sync.into()),
+                ("version", facts.get(&node.id).and_then(|facts| facts.version.clone()).into()),
+                ("drained", facts.contains_key(&node.id).then_some(is_drained).into()),
+                ("can_stop", can_stop.into()),
+            ])
+        });
+        Ok(items.collect())
     })?;
-    let shares = replicas::shares(&topics);
-    let items = cluster.nodes.into_iter().map(|node| {
-        let share = shares.get(&node.id).copied().unwrap_or_default();
-        Value::object([
-            ("name", node.id.into()),
-            ("address", node.address().into()),
-            ("rack", node.rack.clone().into()),
-            ("state", reached::state(&node, &reached).into()),
-            ("leaders", share.leaders.into()),
-            ("replicas", share.replicas.into()),
-            ("in_sync_replicas", share.in_sync.into()),
-        ])
-    });
-    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
+    caller.show(&arguments.ask, Report::many(items, View::Table(COLUMNS)))
 }

@@ -4,9 +4,11 @@ mod default_factor;
 mod describe;
 mod disks;
 mod drain;
+mod facts;
 mod list;
 mod only_replicas;
 mod unregister;
+mod votes;
 
 use clap::Subcommand;
 use operations::caller::Caller;
@@ -15,7 +17,7 @@ use terminal::failure::Failure;
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum NodeVerb {
-    /// List brokers
+    /// List brokers, with their versions
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
     /// Show a broker's data directories and their content

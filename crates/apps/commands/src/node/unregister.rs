@@ -10,7 +10,7 @@ use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, NodeId};
 
-use super::only_replicas;
+use super::{facts, only_replicas, votes};
 
 #[derive(Args, Clone, Debug)]
 pub struct UnregisterArguments {
@@ -58,6 +58,9 @@ pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -
             Some((voter, None)) => Some(voter.directory_id),
             None => None,
         };
+        if let Some((_, quorum)) = vote.filter(|_| arguments.controller && removed_vote.is_some()) {
+            expect_vote_stays_away(admin, &cluster, quorum, node).await?;
+        }
         let is_known = broker.is_some() || removed_vote.is_some();
         if is_dry {
             rights::on_cluster(admin, rights::ALTER).await?;
@@ -122,11 +125,31 @@ fn expect_stopped(cluster: &ClusterDescription, node: NodeId) -> Result<(), Fail
     Err(Failure::new(FailureClass::Refused, "in-service", message))
 }
 
+/// The active controller returns its vote to a joined node in service, rather than leave an even number of voters.
+async fn expect_vote_stays_away(
+    admin: &Admin,
+    cluster: &ClusterDescription,
+    quorum: &QuorumDescription,
+    node: NodeId,
+) -> Result<(), Failure> {
+    let is_running = cluster.nodes.iter().any(|it| it.id == node && !it.is_fenced);
+    if !is_running || quorum.voters.len().is_multiple_of(2) {
+        return Ok(());
+    }
+    if !facts::of(admin, &[node]).await.values().any(|it| it.asks_for_vote && !it.is_cordoned) {
+        return Ok(());
+    }
+    let message = format!(
+        "node {node} has joined as a controller, and would get its vote back: drain it or stop it first"
+    );
+    Err(Failure::new(FailureClass::Refused, "voter", message))
+}
+
 /// Why a voter cannot be removed.
 fn why_it_stays(quorum: &QuorumDescription, node: NodeId) -> Option<String> {
     if quorum.voters.len() == 1 {
         Some(format!("node {node} is the only controller"))
-    } else if quorum.voters.iter().all(|voter| voter.directory_id.is_zero()) {
+    } else if votes::is_static(quorum) {
         Some(format!(
             "node {node} stays a voter while controller.quorum.voters counts: milena feature set kraft.version=1"
         ))
