@@ -82,6 +82,9 @@ pub fn resolve(
     }
     membership::check(&written, &warnings)?;
     config.cluster_id = membership::cluster_id(&written, &config);
+    if written.sets(node::GROWTH_KEY) {
+        node::ask_for_vote(&mut config);
+    }
     if let Some(port) = arguments.port {
         config.set_client_port(port);
     }

@@ -26,14 +26,19 @@ pub struct StartArguments {
     #[arg(long = "override", value_name = "KEY=VALUE", add = completion::keys(KeyFamily::Broker, "="), help_heading = "Node")]
     pub overrides: Vec<String>,
 
-    /// Add a new broker with an empty data directory to the cluster of this broker.
+    /// Add a new node with an empty data directory to the cluster of this broker.
     ///
+    /// In a cluster that started as a single node, the second and third nodes also become controllers.
     /// The other settings come from the cluster and from --config. They are saved in DIR/server.properties,
     /// so that later starts need only the directory.
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "ephemeral", help_heading = "Cluster")]
     pub join: Option<String>,
 
-    /// Replace this broker, whose data directories are permanently lost.
+    /// Join only as a broker, even if the cluster has fewer than three controllers.
+    #[arg(long, requires = "join", help_heading = "Node")]
+    pub broker_only: bool,
+
+    /// Replace this node, whose data directories are permanently lost. If it was a controller, the new node takes over its vote.
     #[arg(long, value_name = "ID", requires = "join", help_heading = "Cluster")]
     pub replace: Option<i32>,
 

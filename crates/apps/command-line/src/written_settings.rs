@@ -96,7 +96,9 @@ impl WrittenSettings {
         if own.sets(ROLES) && lower.sets(ROLES) {
             lower = Self::default();
         }
+        let of_directory = own.properties.clone();
         let mut written = lower.overlaid(own).overlaid(upper);
+        directory_settings::keep_controller_listeners(&of_directory, &mut written.properties);
         written.listen_where_advertised(arguments.port);
         written.is_container =
             environment.get(OsStr::new(MOUNT_VARIABLE)).is_some_and(|path| !path.is_empty());

@@ -2,16 +2,16 @@
 
 use config::{HostPort, NodeConfig};
 use controller_node::{ControllerOptions, ControllerSettings, NewController, PartitionLimit};
-use metadata::{group_features, supported_features};
+use metadata::{VersionRange, group_features, supported_features};
 use quorum::{
     Endpoint, Endpoints, FetchLimits, FollowerTimeouts, LocalReplica, QuorumOptions, QuorumTimeouts,
     ReplicaKey, VoterSet,
 };
 
-use crate::Environment;
 use crate::broker_options::{client_quota_windows, endpoint as endpoint_of, millis, sample_windows};
 use crate::directories::{self, Directories};
 use crate::security::PeerLink;
+use crate::{Environment, pending_voters};
 
 /// The options of this node's replica of the metadata log. One without `endpoints` never votes.
 pub(crate) fn quorum_options(
@@ -59,6 +59,9 @@ pub(crate) fn controller_options(
     let endpoints = directories::controller_endpoints(config);
     let mut features = supported_features();
     features.extend(group_features(&config.properties.group_settings()));
+    if config.properties.get(pending_voters::FEATURE).is_some() {
+        features.insert(pending_voters::FEATURE.to_owned(), VersionRange { min: 0, max: 0 });
+    }
     ControllerOptions {
         quorum: quorum_options(config, environment, controllers, prepared, endpoints.clone()),
         data_directory: config.metadata_log_dir.clone(),

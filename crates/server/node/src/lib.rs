@@ -9,6 +9,7 @@
 //! | `assembly` | a node without sockets: as used in simulations |
 //! | `lone_controller` | a node whose only role is controller |
 //! | `active_controller` | the way to the active controller |
+//! | `pending_voters`, `quorum_growth_driver` | how joined nodes become voters |
 //! | `listeners` | the sockets of a node |
 //! | `listener_shares` | the division of connections and memory between the listeners |
 //! | `address_rates` | how fast addresses may open connections |
@@ -83,6 +84,8 @@ mod node_test;
 mod old_sasl_client_test;
 #[cfg(test)]
 mod other_broker_test;
+mod pending_voters;
+mod quorum_growth_driver;
 #[cfg(test)]
 mod renewal_test;
 #[cfg(test)]
@@ -119,8 +122,9 @@ pub use directories::{
 };
 pub use environment::Environment;
 pub use error::NodeError;
-pub use listeners::warn_of_unknown_names;
+pub use listeners::{controller_ports, warn_of_unknown_names};
 pub use lone_controller::LoneController;
-pub use security::SecurityError;
+pub use pending_voters::{GROWTH_KEY, ask_for_vote};
+pub use security::{SecurityError, check_security};
 pub use served::ServedNode;
 pub use starting_node::StartingNode;

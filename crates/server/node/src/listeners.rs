@@ -78,7 +78,7 @@ async fn bind_unnamed(
 
 /// Ports for a new controller, the first of which is the same at each start: far from those that people choose, and below those that
 /// the system assigns, which may be in use at the next start.
-fn controller_ports(client_port: u16) -> impl Iterator<Item = u16> {
+pub fn controller_ports(client_port: u16) -> impl Iterator<Item = u16> {
     const FIRST: u32 = 20_000;
     const COUNT: u32 = 12_000;
     const TRIED: u32 = 8;

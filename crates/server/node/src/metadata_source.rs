@@ -50,7 +50,9 @@ impl MetadataSource {
     pub(crate) async fn caught_up(&mut self, config: &NodeConfig) -> Result<(), NodeError> {
         let mut images = self.images();
         if let Ok(false) = images.has_changed() {
-            tracing::info!(controllers = addresses(config), "waiting for the controllers");
+            // The first node of a cluster has no such settings: it finds the others in its log.
+            let controllers = Some(addresses(config)).filter(|addresses| !addresses.is_empty());
+            tracing::info!(controllers, "waiting for the controllers");
         }
         match images.changed().await {
             Ok(()) => Ok(()),

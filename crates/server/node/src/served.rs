@@ -158,7 +158,8 @@ impl ServedNode {
         let Parts { config, environment, security, bound, loggers, monitoring, trail } = parts;
         let told = listeners::advertised(&config, &bound.clients);
         let (blocking, descriptors) = (environment.blocking, environment.descriptors);
-        let starting = StartingNode::secured(config.clone(), environment, security.clone()).await?;
+        let mut starting = StartingNode::secured(config.clone(), environment, security.clone()).await?;
+        let vote = starting.grow_quorum();
         let [clients, controllers] = [Side::Clients, Side::Controllers]
             .map(|side| listeners::server(&config, side, descriptors, blocking));
         security.guard([&clients, &controllers]);
@@ -213,6 +214,9 @@ impl ServedNode {
         listeners::serve(&clients, bound.clients, service(handlers));
         monitoring.health.enter(Stage::Serving);
         let trail = trail.connect_broker(node.broker());
+        if let Some(vote) = vote {
+            vote.settled().await;
+        }
         let part = Part::Broker(Box::new(node));
         Ok(Self {
             part,

@@ -15,20 +15,21 @@ use controller_node::ControllerHandle;
 use handlers::Handlers;
 use io::TaskSet;
 use metadata::{MetadataImage, NO_REMOTE_STORAGE, SCHEMA_VALIDATION, VersionRange, supported_features};
-use quorum::QuorumActivity;
+use quorum::{QuorumActivity, ReplicaKey};
 use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
 use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
 
 use crate::balance_driver::BalanceDriver;
 use crate::broker_options::{
-    broker_settings, endpoint, link_surroundings, log_settings, millis, peers, remote_segments,
-    replica_durability,
+    broker_settings, controller_calls, endpoint, link_surroundings, log_settings, millis, peers,
+    remote_segments, replica_durability,
 };
 use crate::directories::{self, Directories};
 use crate::metadata_source::MetadataSource;
+use crate::quorum_growth_driver::{AwaitedVote, QuorumGrowthDriver};
 use crate::security::Security;
-use crate::{BoundListener, Environment, Node, NodeError, active_controller};
+use crate::{BoundListener, Environment, Node, NodeError, active_controller, pending_voters};
 
 /// A node whose replica of the metadata log runs. If it is one of several controllers, they need each other to elect a leader: its
 /// controller must be reachable before [`Self::register`] can complete.
@@ -84,6 +85,17 @@ impl StartingNode {
     /// The controller of this process; `None` if the controllers are on other nodes.
     pub fn controller(&self) -> Option<&ControllerHandle> {
         self.metadata.controller()
+    }
+
+    /// Lets the controller of this process give joined nodes their votes. Returns its own vote, if it asks for one.
+    pub(crate) fn grow_quorum(&mut self) -> Option<AwaitedVote> {
+        let (controller, own) = (self.metadata.controller()?.clone(), self.metadata.registration()?);
+        let calls = controller_calls(&self.config, &self.environment, &self.security.controllers);
+        let listener = directories::controller_listener(&self.config).to_owned();
+        self.tasks.spawn(QuorumGrowthDriver { controller: controller.clone(), calls, listener }.run());
+        let key = ReplicaKey::new(own.id, self.prepared.metadata_directory_id);
+        let vote = AwaitedVote { controller, key, incarnation_id: own.incarnation_id };
+        pending_voters::has_asked(&own).then_some(vote)
     }
 
     /// What this node does in the metadata quorum, in numbers.

@@ -13,7 +13,7 @@ use types::NodeId;
 
 use super::cluster_facts::ClusterFacts;
 
-/// The ports for brokers. Every second one is left for controllers.
+/// The ports for brokers. Every second one is left for controllers that are configured by hand.
 const PORTS: Range<u16> = 9092..9292;
 
 /// Claims the id until this process ends. Returns false only if it is claimed already.
@@ -26,9 +26,24 @@ pub(super) fn id(facts: &ClusterFacts, id: NodeId) -> bool {
 /// Claims the first free port until this process ends. Without one, returns 9092, and the start says that it is in use.
 pub(super) fn free_port(own_address: IpAddr) -> u16 {
     let bound = if own_address.is_loopback() { own_address } else { Ipv4Addr::UNSPECIFIED.into() };
+    PORTS.step_by(2).find(|port| claim_port(bound, *port)).unwrap_or(PORTS.start)
+}
+
+/// Claims a port for the controller of a broker that listens at `host` and `broker_port`, as the first node of a cluster chooses it.
+pub(super) fn controller_port(host: &str, broker_port: u16) -> Option<u16> {
+    let unnamed = if host == "localhost" { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
+    let bound = host.parse().unwrap_or(unnamed.into());
+    // Voters look for each other at fixed ports, even if their brokers take any free one.
+    let seed = match broker_port {
+        0 => u16::try_from(std::process::id() % 60_000).unwrap_or_default() + 1,
+        port => port,
+    };
+    node::controller_ports(seed).find(|port| *port != 0 && claim_port(bound, *port))
+}
+
+fn claim_port(bound: IpAddr, port: u16) -> bool {
     // The claim is first: a probe of a claimed port could make its broker fail to bind it.
-    let is_free = |port: &u16| claim(&format!("port/{port}")) && TcpListener::bind((bound, *port)).is_ok();
-    PORTS.step_by(2).find(is_free).unwrap_or(PORTS.start)
+    claim(&format!("port/{port}")) && TcpListener::bind((bound, port)).is_ok()
 }
 
 fn claim(name: &str) -> bool {

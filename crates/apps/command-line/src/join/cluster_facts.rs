@@ -12,6 +12,8 @@ use client::admin::{
 use client::{ClientConfig, NetworkClient};
 use config::{GROUPS_CERTIFICATE_FIELD, GROUPS_CLAIM, Properties};
 use connection::{broker_address, connect_tcp};
+use quorum::format::Voters;
+use quorum::{Endpoint, ReplicaKey};
 use terminal::failure::Failure;
 use types::{NodeId, Uuid};
 
@@ -36,6 +38,8 @@ pub(super) struct ClusterFacts {
     pub(super) other_ids: BTreeSet<NodeId>,
     /// The address of this machine in the network of the cluster.
     pub(super) own_address: IpAddr,
+    /// What the file of a voter sets; empty if no voter is a broker. The values of secrets are hidden.
+    pub(super) voter_settings: Properties,
 }
 
 /// Requests the facts from the broker at `address`, and checks the connection to the controllers. `replace` is the broker to
@@ -56,24 +60,32 @@ pub(super) async fn ask(
     config.request_timeout = config.request_timeout.min(REQUEST_TIMEOUT);
     let admin = Admin::new(NetworkClient::new(config));
     let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
-    if let Some(broker) = cluster.nodes.iter().find(|broker| !broker.is_fenced) {
+    let quorum = admin.describe_quorum().await?;
+    let is_voter = |broker: &NodeDescription| quorum.voters.iter().any(|voter| voter.node == broker.id);
+    let mut voter_settings = Properties::default();
+    // The broker with the lowest ID has the settings that the others have copied.
+    let in_service = cluster.nodes.iter().filter(|broker| !broker.is_fenced);
+    if let Some(broker) = in_service.min_by_key(|broker| (!is_voter(broker), broker.id)) {
         let resource = ConfigResource::new(ResourceType::Broker, broker.id.to_string());
         let described = admin.describe_configs(&[resource]).await?;
         let entries: Vec<_> = described.into_values().filter_map(Result::ok).flatten().collect();
         expect_same_listener(&entries, own)?;
         warn_of_missing_logins(&entries, own);
+        if is_voter(broker) {
+            voter_settings = static_settings(&entries);
+        }
     }
     let topics = topics(&admin).await?;
     if let Some(id) = replace {
         replacement::check(NodeId(id), &cluster.nodes, &topics)?;
     }
-    let quorum = admin.describe_quorum().await?;
-    if let Some(id) = replace.filter(|id| quorum.voters.iter().any(|voter| voter.node.0 == *id)) {
+    let mut static_voters = quorum.voters.iter().filter(|voter| voter.directory_id.is_zero());
+    if let Some(id) = replace.filter(|id| static_voters.any(|voter| voter.node.0 == *id)) {
         let help = format!(
             "start it with its old settings, an empty directory, and CLUSTER_ID={} in the environment",
             cluster.cluster_id
         );
-        return Err(refused("join-replace", format!("node {id} is a controller, too"), &help));
+        return Err(refused("join-replace", format!("node {id} is in controller.quorum.voters"), &help));
     }
     let mut controllers = admin.describe_controllers().await?;
     controllers.retain(|controller| !controller.listeners.is_empty());
@@ -86,7 +98,23 @@ pub(super) async fn ask(
             .chain(replacement::replicas(&topics))
             .collect(),
         own_address: own_address(&address).await,
+        voter_settings,
     })
+}
+
+/// The values in a broker's file, including those that a dynamic setting overrides.
+fn static_settings(entries: &[ConfigEntry]) -> Properties {
+    let mut properties = Properties::default();
+    for entry in entries {
+        let synonyms = entry.synonyms.iter().filter(|it| it.name == entry.name);
+        let mut values = synonyms.map(|it| (it.source, &it.value)).chain([(entry.source, &entry.value)]);
+        let written = values.find(|(source, _)| *source == ConfigSource::StaticBroker);
+        let value = written.map(|(_, value)| value.as_deref().unwrap_or("hidden").trim());
+        if let Some(value) = value.filter(|value| !value.is_empty()) {
+            properties.set(&entry.name, value);
+        }
+    }
+    properties
 }
 
 async fn topics(admin: &Admin) -> Result<Vec<TopicDescription>, Failure> {
@@ -184,6 +212,20 @@ impl ClusterFacts {
                 Ok(free.expect("a cluster has fewer nodes than there are numbers"))
             }
         }
+    }
+
+    /// The voters, without the lost disk of the node that is replaced.
+    pub(super) fn voters_without(&self, id: NodeId) -> Voters {
+        let voter = |controller: &ControllerDescription| {
+            let listeners = controller.listeners.iter().cloned();
+            let endpoints = listeners.map(|it| (it.name, Endpoint { host: it.host, port: it.port }));
+            (ReplicaKey::new(controller.id, controller.directory_id), endpoints.collect())
+        };
+        self.controllers.iter().filter(|controller| controller.id != id).map(voter).collect()
+    }
+
+    pub(super) fn is_voter(&self, id: NodeId) -> bool {
+        self.controllers.iter().any(|controller| controller.id == id)
     }
 
     /// Whether the settings of all nodes name the voters (`kraft.version` 0).

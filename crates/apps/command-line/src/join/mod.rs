@@ -1,10 +1,11 @@
-//! `milena start --join HOST:PORT`: creates a new broker of the cluster in an empty directory.
+//! `milena start --join HOST:PORT`: creates a new node of the cluster in an empty directory.
 //!
 //! The settings from the cluster are saved in the directory as `server.properties`, which Apache Kafka can read, too. Every later
 //! start with this directory reads them. A later start with the same `--join` does not contact the cluster again.
 
 mod claim;
 mod cluster_facts;
+mod controller_role;
 mod peer_settings;
 mod place;
 mod refusal;
@@ -70,14 +71,15 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<N
     let port = arguments.port.or(settings_file::plaintext_port(&overrides(arguments)?));
     let port = port.unwrap_or_else(|| claim::free_port(facts.own_address));
     // Before the directory is somebody's: one without settings could not be started again.
-    write_settings(&directory, arguments, &facts, node_id, port)?;
-    let cluster_id = facts.cluster_id;
-    let options = FormatOptions {
-        cluster_id: cluster_id.clone(),
-        node_id,
-        quorum: NewQuorum::Static,
-        bootstrap: Bootstrap::None,
+    let settings = write_settings(&directory, arguments, &facts, node_id, port)?;
+    let quorum = match settings.get("process.roles") {
+        Some("broker") => NewQuorum::Static,
+        // The log starts with a leader that does not know this node. In a static quorum, that would bar it from elections.
+        _ => NewQuorum::Voters(facts.voters_without(node_id)),
     };
+    let cluster_id = facts.cluster_id;
+    let options =
+        FormatOptions { cluster_id: cluster_id.clone(), node_id, quorum, bootstrap: Bootstrap::None };
     let entropy = connection::entropy()?;
     format_fresh(&Disk::Real, &mut locked, &options, &entropy, Clock::System.now_ms())
         .map_err(|error| failed(&error))?;
@@ -147,7 +149,7 @@ fn write_settings(
     facts: &ClusterFacts,
     node_id: NodeId,
     port: u16,
-) -> Result<(), Failure> {
+) -> Result<Properties, Failure> {
     let overrides = overrides(arguments)?;
     let broker = NewBroker {
         node_id,
@@ -165,7 +167,29 @@ fn write_settings(
              unregister {node_id}, and start it with an empty directory and --replace {id}"
         );
     }
-    settings_file::write(&broker).map_err(|error| refused_directory(directory, &error))
+    let properties = with_roles(&broker, arguments)?;
+    settings_file::write(directory, &properties).map_err(|error| refused_directory(directory, &error))?;
+    Ok(properties)
+}
+
+/// The settings of the node, with a controller if the quorum needs one.
+fn with_roles(broker: &NewBroker<'_>, arguments: &StartArguments) -> Result<Properties, Failure> {
+    let (facts, id, properties) = (broker.facts, broker.node_id, settings_file::properties(broker));
+    let Some(key) = controller_role::voting_key(facts, id, broker.overrides) else { return Ok(properties) };
+    let combined = match arguments.broker_only {
+        true if !facts.is_voter(id) => return Ok(properties),
+        true => Err("--broker-only is set".to_owned()),
+        false => controller_role::added(&properties, facts, key),
+    };
+    combined.or_else(|reason| {
+        if facts.is_voter(id) {
+            let message = format!("node {id} was a controller, and this node cannot be one: {reason}");
+            let help = format!("pass its settings with --config FILE, or remove its vote: milena node unregister {id} --controller");
+            return Err(refused("join-replace", message, &help));
+        }
+        tracing::warn!(reason, "this node joins only as a broker, although the cluster has fewer than three controllers");
+        Ok(properties)
+    })
 }
 
 fn refused_directory(directory: &Path, error: &dyn Display) -> Failure {

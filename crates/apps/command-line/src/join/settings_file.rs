@@ -9,6 +9,7 @@ use terminal::properties_file;
 use types::NodeId;
 
 use super::cluster_facts::ClusterFacts;
+use super::controller_role::is_loopback;
 use super::peer_settings;
 use crate::joined_directory::{FIRST_LINE, SETTINGS_FILE};
 
@@ -48,29 +49,29 @@ pub(super) fn plaintext_port(settings: &Properties) -> Option<u16> {
 }
 
 /// Writes the file atomically. It may have passwords and private keys.
-pub(super) fn write(broker: &NewBroker<'_>) -> std::io::Result<()> {
-    properties_file::replace(&broker.directory.join(SETTINGS_FILE), &text(broker))
+pub(super) fn write(directory: &Path, properties: &Properties) -> std::io::Result<()> {
+    properties_file::replace(&directory.join(SETTINGS_FILE), &text(properties))
 }
 
 /// Another broker that is registered with an address that the new broker advertises. It need not be fenced: a broker that has just died
 /// counts as in service until the controller notices.
 pub(super) fn predecessor<'a>(broker: &NewBroker<'a>) -> Option<&'a NodeDescription> {
     let (config, _) = NodeConfig::from_properties(properties(broker), "localhost").ok()?;
-    let is_local = |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     let has_same_address = |old: &&NodeDescription| {
         let mut same_port = config.advertised_listeners.iter().filter(|new| i32::from(new.port) == old.port);
         same_port.any(|new| {
-            new.host.eq_ignore_ascii_case(&old.host) || (is_local(&new.host) && is_local(&old.host))
+            new.host.eq_ignore_ascii_case(&old.host) || (is_loopback(&new.host) && is_loopback(&old.host))
         })
     };
     broker.facts.brokers.iter().filter(|old| old.id != broker.node_id).find(has_same_address)
 }
 
-fn text(broker: &NewBroker<'_>) -> String {
-    properties_file::text(FIRST_LINE.trim_start_matches("# "), &properties(broker))
+fn text(properties: &Properties) -> String {
+    properties_file::text(FIRST_LINE.trim_start_matches("# "), properties)
 }
 
-fn properties(broker: &NewBroker<'_>) -> Properties {
+/// The settings of the node as a broker only.
+pub(super) fn properties(broker: &NewBroker<'_>) -> Properties {
     let (facts, directory) = (broker.facts, broker.directory.to_string_lossy());
     let quorum = match facts.is_quorum_static() {
         true => "controller.quorum.voters",
@@ -147,6 +148,7 @@ mod tests {
             controllers: controllers.to_vec(),
             other_ids: BTreeSet::from([NodeId(2), NodeId(100), NodeId(101)]),
             own_address: "10.0.0.7".parse().expect("an address"),
+            voter_settings: Properties::default(),
         }
     }
 
@@ -162,7 +164,7 @@ mod tests {
             facts: &facts,
             overrides: &set,
         };
-        let properties = Properties::parse(text(&broker).as_bytes()).expect("a properties file");
+        let properties = Properties::parse(text(&properties(&broker)).as_bytes()).expect("a properties file");
         NodeConfig::from_properties(properties, "this.machine").expect("settings that start").0
     }
 

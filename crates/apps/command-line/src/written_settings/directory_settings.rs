@@ -33,6 +33,7 @@ pub(crate) fn find(
     }
     let named = named_directory(upper).or_else(|| named_directory(lower));
     let is_whole = upper.sets(ROLES) || lower.sets(ROLES);
+    let is_named = arguments.data_dir.is_some() || named.is_some();
     let directory = match (&arguments.data_dir, named) {
         (Some(directory), _) => directory.clone(),
         (None, Some(_)) if is_whole => return Ok(own),
@@ -46,6 +47,14 @@ pub(crate) fn find(
         for (key, value) in needed(&remembered, is_set) {
             own.set(key.to_owned(), value.to_owned(), Origin::Directory(directory.clone()));
         }
+        if own.sets(ROLES) && !is_named {
+            // The embedded defaults, which name this directory, do not apply beneath `process.roles`.
+            own.set(
+                "log.dirs".to_owned(),
+                directory.display().to_string(),
+                Origin::Directory(directory.clone()),
+            );
+        }
     }
     for (key, other_name) in [("node.id", "broker.id"), ("log.dirs", "log.dir")] {
         if upper.sets(other_name) || lower.sets(other_name) {
@@ -54,6 +63,29 @@ pub(crate) fn find(
     }
     check_quorum(&own, upper, &directory)?;
     Ok(own)
+}
+
+/// Restores the controller listeners of the directory's node in lists that override them. The file that a node has joined with names
+/// only the listeners of its broker, and is passed again at later starts.
+pub(crate) fn keep_controller_listeners(of_directory: &Properties, written: &mut Properties) {
+    if !written.get(ROLES).is_some_and(|roles| roles.contains("controller")) {
+        return;
+    }
+    let names = written.get("controller.listener.names").unwrap_or_default().to_owned();
+    for name in names.split(',').map(str::trim) {
+        let is_of_name =
+            |entry: &&str| entry.split_once("://").is_some_and(|(of, _)| of.eq_ignore_ascii_case(name));
+        let entry = |properties: &Properties, key| {
+            properties.get(key)?.split(',').map(str::trim).find(is_of_name).map(str::to_owned)
+        };
+        for key in ["listeners", "advertised.listeners"] {
+            if let (Some(saved), Some(others), None) =
+                (entry(of_directory, key), written.get(key), entry(written, key))
+            {
+                written.set(key, format!("{others},{saved}"));
+            }
+        }
+    }
 }
 
 /// What is needed of the settings that the metadata log tells, beside the written ones.
@@ -108,6 +140,20 @@ mod tests {
             true => assert_eq!(needed, properties.iter().collect::<Vec<_>>(), "{written:?}"),
             false => assert_eq!(needed, [("node.id", "2")], "{written:?}"),
         }
+    }
+
+    #[test]
+    fn a_file_with_the_listeners_of_a_broker_does_not_remove_that_of_the_controller() {
+        let listeners = |roles: &str, listeners: &str| {
+            let parse = |text: &str| Properties::parse(text.as_bytes()).expect("valid");
+            let mut written =
+                parse(&format!("{ROLES}={roles}\ncontroller.listener.names=C\nlisteners={listeners}"));
+            keep_controller_listeners(&parse("listeners=A://:1,C://:2"), &mut written);
+            written.get("listeners").expect("set").to_owned()
+        };
+        assert_eq!(listeners("broker,controller", "B://:3"), "B://:3,C://:2");
+        assert_eq!(listeners("broker,controller", "B://:3,c://:4"), "B://:3,c://:4");
+        assert_eq!(listeners("broker", "B://:3"), "B://:3");
     }
 
     #[test]

@@ -64,7 +64,7 @@ fn a_broker_serves_its_first_producer_while_the_only_controller_is_away() {
 #[test]
 fn cancellations_and_elections_that_give_up_records_say_so_first() {
     let first = Node::start();
-    let (second, third) = (first.joined_by_another(), first.joined_by_another());
+    let (second, third) = (first.joined_by_broker(), first.joined_by_broker());
     let await_partition = |field: &str, value: serde_json::Value| {
         while first.answer(&["partition", "list", "t"])[0][field] != value {
             pause();

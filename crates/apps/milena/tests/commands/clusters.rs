@@ -20,7 +20,7 @@ fn codes(told: &Value) -> Vec<&Value> {
 #[test]
 fn a_cluster_that_has_lost_nodes_says_which_and_what_helps() {
     let first = Node::start();
-    let (second, third) = (first.joined_by_another(), first.joined_by_another());
+    let (second, third) = (first.joined_by_broker(), first.joined_by_broker());
     first.done(&["topic", "create", "t", "-p", "3"]);
     first.done(&["topic", "create", "single", "-p", "3", "--replication-factor", "1"]);
     let alone = first.answer(&["partition", "list", "single"]);
@@ -88,10 +88,10 @@ fn joined_by_one_that_returns(first: &Node, directory: &Path, process_id: &Path)
 fn a_node_is_restarted_when_its_clients_do_not_notice_it() {
     let first = Node::start();
     let second = first.joined_by_another();
+    first.refused(&["cluster", "can-restart", "1"], 1, "it is the only controller");
     let (directory, process_id) = (first.directory(), first.directory().join("process-id"));
     let _third = joined_by_one_that_returns(&first, &directory.join("third"), &process_id);
     first.done(&["topic", "create", "t", "-p", "3", "--replication-factor", "3"]);
-    first.refused(&["cluster", "can-restart", "1"], 1, "it is the only controller");
     first.refused(&["cluster", "can-restart", "4"], 3, "there is no broker 4");
 
     let command = format!("kill $(cat {})", process_id.display());

@@ -25,12 +25,10 @@ fn a_cluster_whose_controllers_are_not_reached_is_not_joined() {
     assert!(!second.exists(), "nothing is made");
 }
 
-/// The three commands of the README.
 #[test]
 fn a_cluster_of_three_loses_a_broker_and_no_record() {
     let first = Node::start();
-    let second = first.joined_by_another();
-    let third = first.joined_by_another();
+    let (second, third) = (first.joined_by_broker(), first.joined_by_broker());
     assert_eq!(first.answer(&["node", "list"]).as_array().map(Vec::len), Some(3));
     first.done(&["topic", "create", "flights", "-p", "3"]);
     let sent = first.ask_with_input(&["produce", "flights"], b"LH1\nLH2\nLH3\nLH4\n");
@@ -68,6 +66,9 @@ fn brokers_that_join_at_the_same_time_get_ids_of_their_own() {
     let nodes = first.answer(&["node", "list"]);
     let ids: Vec<_> = nodes.as_array().into_iter().flatten().map(|node| node["name"].clone()).collect();
     assert_eq!(ids, [1, 2, 3, 4, 5]);
+    let quorum = first.answer(&["cluster", "quorum"]);
+    let voters = quorum["replicas"].as_array().into_iter().flatten().filter(|it| it["role"] != "observer");
+    assert_eq!(voters.count(), 3, "{quorum}");
     for log in others.iter().map(|other| &other.start_log).filter(|_| cfg!(target_os = "linux")) {
         assert!(log.contains("joins the cluster") && !log.contains("with the same id"), "{log}");
     }
@@ -158,7 +159,7 @@ fn a_directory_is_the_same_node_however_it_is_named_and_without_its_settings() {
     let data = directory.path().join("data");
     let path = data.to_str().expect("text");
     let start = |options: &[&str]| Node::start_by(milena().args(["start", "--port", "0"]).args(options));
-    start(&["--join", &first.bootstrap, "--data-dir", path]).stop();
+    start(&["--join", &first.bootstrap, "--broker-only", "--data-dir", path]).stop();
     let named = format!("log.dirs={path}");
     let is_second = |node: &Node| {
         let nodes = first.answer(&["node", "list"]);

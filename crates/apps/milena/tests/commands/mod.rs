@@ -33,6 +33,7 @@ mod pipes;
 pub(crate) mod ports;
 mod previews;
 mod queues;
+mod quorum_growth;
 mod records;
 mod restore;
 mod rules;

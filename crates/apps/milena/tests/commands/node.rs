@@ -106,9 +106,14 @@ impl Node {
         Self::start_as(tempfile::tempdir().expect("a temporary directory"), command)
     }
 
-    /// A broker that joins this node's cluster, with a new directory.
+    /// A node that joins this node's cluster, with a new directory.
     pub(crate) fn joined_by_another(&self) -> Self {
         self.joined_with(&[])
+    }
+
+    /// The same, but it is no controller: the cluster continues without any number of such nodes.
+    pub(crate) fn joined_by_broker(&self) -> Self {
+        self.joined_with(&["--broker-only"])
     }
 
     /// The same with these options.

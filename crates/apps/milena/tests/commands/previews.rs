@@ -178,7 +178,7 @@ fn stopped_brokers_are_named_as_gaps_in_figures_and_in_the_preview_of_cancellati
     first.done(&words("topic create t -p 2 -r 1"));
     let top = words("top --once --interval 1ms");
     let second = first.joined_with(&options);
-    first.joined_with(&options).stop();
+    first.joined_with(&[&options[..], &["--broker-only"]].concat()).stop();
     first.done(&words("partition reassign jobs-0=2 t-0=2"));
     until(&first, "partition list-moves -o json", "[]");
     // Neither move can end without node 3. Of t-0, only the new replica on node 1 will be in sync.

@@ -12,8 +12,10 @@ use quorum::KnownNodes;
 use storage::checkpoint::MetaProperties;
 use types::NodeId;
 
-/// The settings of the node to which this directory with a metadata log belongs; `None` if it belongs to none. The only node of a
-/// cluster has its `node.id`, and otherwise the embedded defaults.
+use crate::pending_voters::{GROWTH_KEY, has_asked};
+
+/// The settings of the node to which this directory with a metadata log belongs; `None` if it belongs to none. The first node of a
+/// cluster that has only grown by joins has its `node.id`, and otherwise the embedded defaults.
 pub fn remembered(disk: &Disk, directory: &Path) -> Option<Properties> {
     let meta = MetaProperties::read(disk, directory).ok()??;
     let known = KnownNodes::read(disk, directory).unwrap_or_default();
@@ -29,7 +31,9 @@ fn of_member(known: &KnownNodes, id: NodeId) -> Option<Properties> {
     // One without any broker is new: a voter that has never run may become one.
     let is_broker = broker.is_some() || !is_voter || known.cluster().brokers().next().is_none();
     let is_static = known.voters.is_none();
-    if is_voter && is_broker && known.voter_ids.len() == 1 && !is_static {
+    let has_joined = |id: &NodeId| known.cluster().controller(*id).is_some_and(|it| has_asked(it));
+    let is_first = known.voter_ids.iter().filter(|voter| **voter != id).all(has_joined) && !has_joined(&id);
+    if is_voter && is_broker && is_first && !is_static {
         return None;
     }
     let controllers = known.voter_ids.iter().map(|voter| Some((*voter, known.controller(*voter)?)));
@@ -70,6 +74,9 @@ fn of_member(known: &KnownNodes, id: NodeId) -> Option<Properties> {
         if !values.is_empty() {
             settings.set(key, values.join(","));
         }
+    }
+    if is_voter && has_joined(&id) {
+        settings.set(GROWTH_KEY, "true");
     }
     Some(settings)
 }

@@ -31,7 +31,7 @@ use tokio::sync::watch;
 use types::Offset;
 
 use self::scram_users::ScramUsers;
-use crate::Environment;
+use crate::{Environment, NodeError};
 
 pub(crate) use self::auditing::StartingTrail;
 pub(crate) use self::peer_links::PeerLink;
@@ -42,6 +42,15 @@ pub(crate) use self::peer_links::PeerLink;
 pub struct SecurityError {
     key: String,
     reason: String,
+}
+
+/// Checks that a node could protect its listeners and reach others with these settings. Reads the files that they name.
+///
+/// # Errors
+/// For the first setting that cannot be used.
+pub fn check_security(config: &NodeConfig) -> Result<(), NodeError> {
+    Security::new(config, &Environment::real()?)?;
+    Ok(())
 }
 
 /// The security of a node.
