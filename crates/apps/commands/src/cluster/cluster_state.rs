@@ -29,6 +29,12 @@ pub(crate) struct NodeAddress {
     pub(super) port: u16,
 }
 
+impl std::fmt::Display for NodeAddress {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}", config::HostPort { host: self.host.clone(), port: self.port })
+    }
+}
+
 impl ClusterState {
     /// Asks the cluster.
     ///
@@ -46,7 +52,7 @@ impl ClusterState {
     }
 
     /// The brokers that run.
-    pub(super) fn in_service(&self) -> BTreeSet<NodeId> {
+    pub(crate) fn in_service(&self) -> BTreeSet<NodeId> {
         let nodes = self.cluster.nodes.iter().filter(|node| !node.is_fenced).map(|node| node.id);
         nodes.filter(|node| self.reached.get(node) == Some(&Reached::Answers)).collect()
     }

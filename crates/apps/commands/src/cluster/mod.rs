@@ -4,7 +4,7 @@ mod can_restart;
 pub(crate) mod cluster_state;
 mod describe;
 mod quorum;
-mod restart;
+pub(crate) mod restart;
 mod status;
 mod stop_effects;
 pub(crate) mod turn;

@@ -4,7 +4,6 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use clap::Args;
-use client::admin::Admin;
 use connection::connect_tcp;
 use io::Blocking;
 use operations::arguments::ChangeArguments;
@@ -58,10 +57,12 @@ pub(crate) fn restart(arguments: &RestartArguments, caller: &Caller<'_>) -> Resu
             .map(|(node, address)| fill(&arguments.command, *node, address))
             .collect::<Result<_, _>>()?;
         let admin = with_short_timeouts(admin);
+        let turn =
+            Turn { admin: &admin, patience: arguments.patience, accept_outage: arguments.accept_outage };
         let mut restarted = Vec::new();
         for ((node, address), command) in nodes.iter().zip(commands) {
             if !arguments.change.dry_run
-                && let Err(failure) = restart_one(&admin, arguments, *node, address, command.clone()).await
+                && let Err(failure) = restart_one(&turn, *node, address, command.clone()).await
             {
                 return Ok((restarted, Err(failure)));
             }
@@ -101,7 +102,7 @@ fn chosen(
 
 /// Puts the node into the command. The cluster tells the host, and the shell runs the command: so only characters that
 /// names and addresses have are accepted.
-fn fill(command: &str, node: NodeId, address: &NodeAddress) -> Result<String, Failure> {
+pub(crate) fn fill(command: &str, node: NodeId, address: &NodeAddress) -> Result<String, Failure> {
     let host = address.host.as_str();
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || ".-_:%".contains(letter);
     if command.contains("{host}") && (host.starts_with('-') || !host.chars().all(is_plain)) {
@@ -113,21 +114,20 @@ fn fill(command: &str, node: NodeId, address: &NodeAddress) -> Result<String, Fa
     Ok(command.replace("{node}", &node).replace("{port}", &port).replace("{host}", host))
 }
 
-async fn restart_one(
-    admin: &Admin,
-    arguments: &RestartArguments,
+/// Runs the command when the node can stop, and waits until the node is back.
+pub(crate) async fn restart_one(
+    turn: &Turn<'_>,
     node: NodeId,
     address: &NodeAddress,
     command: String,
 ) -> Result<(), Failure> {
-    let turn = Turn { admin, patience: arguments.patience, accept_outage: arguments.accept_outage };
     turn.await_moment(node).await?;
     // The end of this connection shows that the old process has ended, whatever the command waits for.
-    let connection = connect_tcp(&format!("{}:{}", address.host, address.port), CONNECT_TIMEOUT).await.ok();
+    let connection = connect_tcp(&address.to_string(), CONNECT_TIMEOUT).await.ok();
     log_output::print(format_args!("node {node}: {command}"));
     run(command).await?;
     if let Some(mut connection) = connection
-        && timeout(arguments.patience, connection.read(&mut [0])).await.is_err()
+        && timeout(turn.patience, connection.read(&mut [0])).await.is_err()
     {
         return Err(turn.late(node, "did not stop"));
     }

@@ -17,10 +17,12 @@ use super::cluster::Cluster;
 use super::services;
 use super::settings::{self, Passwords};
 
-const AUTHORITY_KEY: &str = "authority.key";
-const AUTHORITY_CERTIFICATE: &str = "authority.pem";
-const PASSWORDS: &str = "passwords.properties";
-const ADMINISTRATOR: &str = "admin.properties";
+pub(super) const AUTHORITY_KEY: &str = "authority.key";
+pub(super) const AUTHORITY_CERTIFICATE: &str = "authority.pem";
+pub(super) const PASSWORDS: &str = "passwords.properties";
+pub(super) const ADMINISTRATOR: &str = "admin.properties";
+/// It exists while a rotation is not finished.
+pub(super) const ROTATION: &str = "rotation.conf";
 /// It has nothing but the password, so that Prometheus can read it.
 const METRICS_PASSWORD: &str = "metrics.password";
 /// Not `.properties`, because a node may have this name.
@@ -43,7 +45,7 @@ pub struct CreateArguments {
     /// Create a cluster whose first 3, 5 or 7 nodes are controllers, and the others brokers only.
     ///
     /// The file of each node is then complete: `milena start --config FILE`. Nodes that are added to the directory later are brokers of
-    /// the same cluster. Without this option, the first node is the only controller, and the others join it: `milena start --config FILE
+    /// the same cluster. Without this option, the other nodes join the first one: `milena start --config FILE
     /// --join HOST:9092`.
     #[arg(long, value_name = "NUMBER", value_parser = controllers)]
     pub controllers: Option<usize>,
@@ -70,6 +72,9 @@ fn controllers(text: &str) -> Result<usize, String> {
 
 pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
     let directory = &arguments.directory;
+    if directory.join(ROTATION).exists() {
+        return Err(failed(directory, &"a rotation is not finished: run milena security rotate again first"));
+    }
     let now_ms = Clock::System.now_ms();
     let hosts = arguments.hosts.iter().map(|host| names(host)).collect::<Result<Vec<_>, _>>()?;
     for (at, names) in hosts.iter().enumerate() {
@@ -80,7 +85,7 @@ pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
     let file = |names: &[String]| directory.join(format!("{}.properties", names[0]));
     // Nothing is written if one of them cannot be.
     if let Some(taken) = hosts.iter().map(|names| file(names)).find(|path| path.exists()) {
-        return Err(failed(&taken, &"it exists; move it away if the node needs a new certificate"));
+        return Err(failed(&taken, &"it exists; milena security rotate certificates renews its certificate"));
     }
     let cluster = cluster(arguments, &hosts)?;
     std::fs::create_dir_all(directory).map_err(|error| failed(directory, &error))?;
@@ -190,7 +195,7 @@ fn cluster(arguments: &CreateArguments, hosts: &[Vec<String>]) -> Result<Option<
 }
 
 /// The authority that an earlier call has made.
-fn known(directory: &Path) -> Result<Option<(Authority, String, Passwords)>, Failure> {
+pub(super) fn known(directory: &Path) -> Result<Option<(Authority, String, Passwords)>, Failure> {
     let key = directory.join(AUTHORITY_KEY);
     let key_text = match std::fs::read_to_string(&key) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -215,12 +220,11 @@ fn begin(
     let (authority, identity) = Authority::new(now_ms).map_err(|error| failed(directory, &error))?;
     let passwords = Passwords::new()?;
     let administrator = settings::of_administrator(&identity.certificate, &passwords);
-    let kept = "Passwords of the users that every node of this cluster knows.";
     let client = "Settings of an administrator's commands: --command-config.";
     // The key comes last: with it, the others are complete.
     for (name, text, content) in [
         (AUTHORITY_CERTIFICATE, identity.certificate.clone(), "certificate that clients trust"),
-        (PASSWORDS, properties_file::text(kept, &passwords.file()), "passwords for further nodes"),
+        (PASSWORDS, passwords.text(), "passwords for further nodes"),
         (ADMINISTRATOR, properties_file::text(client, &administrator), "settings of an administrator"),
         (AUTHORITY_KEY, identity.key, "key that signs certificates; no node needs it"),
     ] {
@@ -295,6 +299,6 @@ fn write(path: &Path, text: &str) -> Result<(), Failure> {
     properties_file::create(path, text).map_err(|error| failed(path, &error))
 }
 
-fn failed(path: &Path, error: &dyn Display) -> Failure {
+pub(super) fn failed(path: &Path, error: &dyn Display) -> Failure {
     Failure::usage("security", format!("{}: {error}", path.display()))
 }

@@ -4,6 +4,7 @@ pub(crate) mod authority;
 mod cluster;
 mod create;
 pub(crate) mod grant;
+mod rotate;
 mod services;
 pub(crate) mod settings;
 
@@ -17,6 +18,8 @@ pub enum SecurityVerb {
     Create(create::CreateArguments),
     /// Create the users of the registry and the worker in the running cluster, with minimal permissions
     Grant(grant::GrantArguments),
+    /// Replace the passwords, the certificates or the CA of a running cluster, with rolling restarts
+    Rotate(rotate::RotateArguments),
 }
 
 /// Runs the command.
@@ -24,6 +27,7 @@ pub fn perform(verb: &SecurityVerb) -> Result<(), Failure> {
     match verb {
         SecurityVerb::Create(arguments) => create::create(arguments),
         SecurityVerb::Grant(arguments) => grant::grant(arguments),
+        SecurityVerb::Rotate(arguments) => rotate::rotate(arguments),
     }
 }
 

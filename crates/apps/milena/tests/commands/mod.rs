@@ -36,6 +36,7 @@ mod queues;
 mod quorum_growth;
 mod records;
 mod restore;
+mod rotation;
 mod rules;
 mod schema_commands;
 mod settings;
