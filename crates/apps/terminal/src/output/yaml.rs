@@ -32,12 +32,20 @@ fn node(out: &mut String, value: &Value, depth: usize) {
                     _ => false,
                 };
                 out.push_str(if is_nested { "\n" } else { " " });
-                node(out, value, if is_nested { depth + 1 } else { 0 });
+                node(out, value, depth + 1);
             }
         }
         Value::List(_) => out.push_str("[]\n"),
         Value::Object(_) => out.push_str("{}\n"),
         Value::Null => out.push_str("null\n"),
+        Value::Text(text) if depth > 0 && is_block(text) => {
+            out.push_str(if text.ends_with('\n') { "|\n" } else { "|-\n" });
+            for line in text.lines() {
+                out.push_str(&"  ".repeat(if line.is_empty() { 0 } else { depth }));
+                out.push_str(line);
+                out.push('\n');
+            }
+        }
         Value::Text(text) => {
             scalar(out, text);
             out.push('\n');
@@ -51,11 +59,31 @@ fn node(out: &mut String, value: &Value, depth: usize) {
     }
 }
 
+/// Whether a text has several lines, and a literal block keeps it exactly.
+fn is_block(text: &str) -> bool {
+    let body = text.strip_suffix('\n').unwrap_or(text);
+    body.contains('\n')
+        && body.trim() == body
+        && body.split('\n').all(|line| is_printable(line) && line.trim_end() == line)
+}
+
+/// YAML 1.1 takes the separators of lines and paragraphs for line breaks.
+fn is_printable(text: &str) -> bool {
+    !text.contains(|letter: char| letter.is_control() || "\u{2028}\u{2029}\u{feff}".contains(letter))
+}
+
 /// Without quotes only if YAML reads it as text.
 fn scalar(out: &mut String, text: &str) {
     let is_plain = text
         .starts_with(|first: char| first.is_ascii_alphabetic() || first == '_' || first == '/')
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-./".contains(letter))
         && !RESERVED.contains(&text.to_ascii_lowercase().as_str());
-    if is_plain { out.push_str(text) } else { json::string(out, text) }
+    if is_plain {
+        out.push_str(text);
+    } else if text.contains('"') && is_printable(text) {
+        // JSON in a string stays readable.
+        out.extend(["'", &text.replace('\'', "''"), "'"]);
+    } else {
+        json::string(out, text);
+    }
 }
