@@ -8,15 +8,15 @@ use crate::caller::Caller;
 
 const PERIOD: &str = "milena.backup.retention.ms";
 
-/// `changes` are those of a broker, or of all brokers.
+/// `changes` are those of a broker, or of all brokers. Returns whether it has warned.
 #[io::boxed]
-pub(super) async fn warn(admin: &Admin, caller: &Caller<'_>, changes: &[ConfigChange]) {
+pub(super) async fn warn(admin: &Admin, caller: &Caller<'_>, changes: &[ConfigChange]) -> bool {
     let value = changes.iter().find(|it| it.name == PERIOD).and_then(|it| match &it.operation {
         ConfigOperation::Set(value) => Some(value.as_str()),
         _ => NodeKey::find(PERIOD)?.default,
     });
     let Some(after_ms) = value.and_then(|it| it.trim().parse::<i64>().ok()).filter(|ms| *ms >= 0) else {
-        return;
+        return false;
     };
     let status = admin.backup_status().await.unwrap_or_default();
     if let Some(before_ms) =
@@ -27,5 +27,7 @@ pub(super) async fn warn(admin: &Admin, caller: &Caller<'_>, changes: &[ConfigCh
             words::duration_ms(after_ms),
             words::duration_ms(before_ms)
         ));
+        return true;
     }
+    false
 }

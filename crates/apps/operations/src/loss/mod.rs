@@ -27,7 +27,7 @@ use terminal::failure::Failure;
 use types::{ErrorCode, Offset, TopicPartition};
 
 use self::amount::Cut;
-pub use self::settings::warn_of_settings;
+pub use self::settings::{decides_about_records, warn_of_changes, warn_of_settings};
 pub use self::tails::save_tails;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;

@@ -62,9 +62,9 @@ impl Layers {
         )
     }
 
-    /// The harm that `changes` in the layer `source` do.
-    pub(super) fn harms(&self, source: ConfigSource, changes: &[ConfigChange]) -> Vec<Harm> {
-        let after = self.changed(source, changes);
+    /// The harm that the changes in these layers do together.
+    pub(super) fn harms(&self, layers: &[(ConfigSource, &[ConfigChange])]) -> Vec<Harm> {
+        let after = layers.iter().fold(self.clone(), |all, (source, changes)| all.changed(*source, changes));
         let lowered = |key| after.limit(key).filter(|new| self.limit(key).is_none_or(|old| *new < old));
         let gains = |key, word| after.has(key, word) && !self.has(key, word);
         let harms = [
@@ -186,7 +186,7 @@ mod tests {
         operation: ConfigOperation,
     ) -> Vec<Harm> {
         let layers = Layers(layers.iter().map(|it| (it.0.to_owned(), it.1, it.2.to_owned())).collect());
-        layers.harms(source, &[ConfigChange { name: name.to_owned(), operation }])
+        layers.harms(&[(source, &[ConfigChange { name: name.to_owned(), operation }])])
     }
 
     #[test]

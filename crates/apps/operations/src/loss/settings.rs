@@ -23,6 +23,11 @@ const TOPICS_AT_ONCE: usize = 100;
 /// The time for all topics of a command together: a broker that does not answer delays the count of each one.
 const COUNTING_TIME_MAX: Duration = Duration::from_secs(30);
 
+const NOT_COUNTED: &str = "this change can delete records, and not all were counted in time";
+
+type Changes = BTreeMap<ConfigResource, Vec<ConfigChange>>;
+type Harmed = Vec<(Harm, Vec<PartitionCut>)>;
+
 /// Warns if `changes` of topics, of a broker or of all brokers delete existing records. A change that the cluster refuses gets no warning.
 ///
 /// # Errors
@@ -40,9 +45,30 @@ pub async fn warn_of_settings(
         Ok(())
     };
     timeout(COUNTING_TIME_MAX, each).await.unwrap_or_else(|_| {
-        caller.warn("this change can delete records, and not all were counted in time".to_owned());
+        caller.warn(NOT_COUNTED.to_owned());
         Ok(())
     })
+}
+
+/// Whether a change of this key of a topic or a broker can delete records.
+pub fn decides_about_records(key: &str) -> bool {
+    retention::topic_key(key).is_some()
+}
+
+/// Warns if valid changes of several resources delete records once all of them are made. Returns whether they can, even if the affected
+/// partitions have no such records yet.
+pub async fn warn_of_changes(admin: &Admin, caller: &Caller<'_>, changes: &Changes) -> bool {
+    let mut can_delete = false;
+    for (_, changes) in changes.iter().filter(|(resource, _)| resource.resource_type == ResourceType::Broker)
+    {
+        can_delete |= super::backup_period::warn(admin, caller, changes).await;
+    }
+    let (harmed, is_complete) = harmed(admin, caller, changes).await;
+    can_delete |= !harmed.is_empty() || !is_complete;
+    if timeout(COUNTING_TIME_MAX, count(admin, caller, harmed)).await.is_err() {
+        caller.warn(NOT_COUNTED.to_owned());
+    }
+    can_delete
 }
 
 async fn warn_of_resource(
@@ -51,30 +77,39 @@ async fn warn_of_resource(
     resource: &ConfigResource,
     changes: &[ConfigChange],
 ) -> Result<(), ClientError> {
-    let source = match resource.resource_type {
-        ResourceType::Topic => ConfigSource::DynamicTopic,
-        ResourceType::Broker if resource.name.is_empty() => ConfigSource::DynamicDefaultBroker,
-        ResourceType::Broker => ConfigSource::DynamicBroker,
-        _ => return Ok(()),
-    };
-    if source != ConfigSource::DynamicTopic {
+    if resource.resource_type == ResourceType::Broker {
         super::backup_period::warn(admin, caller, changes).await;
     }
-    let Some(risky) = changes.iter().find(|it| retention::topic_key(&it.name).is_some()) else {
-        return Ok(());
-    };
     let request = once((resource.clone(), changes.to_vec())).collect();
-    if admin.incremental_alter_configs(&request, Effect::ValidateOnly).await?.values().any(Result::is_err) {
-        return Ok(());
-    }
-    let mut harmed = Vec::new();
-    if let Err(error) = find_harmed(&with_short_timeouts(admin), resource, source, changes, &mut harmed).await
+    if risky(&request).next().is_some()
+        && admin.incremental_alter_configs(&request, Effect::ValidateOnly).await?.values().all(Result::is_ok)
     {
-        caller.warn(format!(
-            "a change of {} can delete records, and not all were counted: {error}",
-            risky.name
-        ));
+        count(admin, caller, harmed(admin, caller, &request).await.0).await;
     }
+    Ok(())
+}
+
+/// The topics and brokers whose changes can delete records, each with the first such key.
+fn risky(changes: &Changes) -> impl Iterator<Item = (&ConfigResource, &str)> {
+    let relevant =
+        changes.iter().filter(|it| matches!(it.0.resource_type, ResourceType::Topic | ResourceType::Broker));
+    relevant.filter_map(|(resource, changes)| {
+        Some((resource, changes.iter().find(|it| decides_about_records(&it.name))?.name.as_str()))
+    })
+}
+
+/// The affected partitions, and whether those are all.
+async fn harmed(admin: &Admin, caller: &Caller<'_>, changes: &Changes) -> (Harmed, bool) {
+    let mut harmed = Harmed::new();
+    let Some((_, key)) = risky(changes).next() else { return (harmed, true) };
+    let found = find_harmed(&with_short_timeouts(admin), changes, &mut harmed).await;
+    if let Err(error) = &found {
+        caller.warn(format!("a change of {key} can delete records, and not all were counted: {error}"));
+    }
+    (harmed, found.is_ok())
+}
+
+async fn count(admin: &Admin, caller: &Caller<'_>, harmed: Harmed) {
     for (harm, cuts) in harmed {
         if matches!(harm, Harm::Shorter { .. } | Harm::Smaller { .. }) {
             warn_of_retention(admin, caller, harm, &cuts).await;
@@ -82,7 +117,6 @@ async fn warn_of_resource(
             caller.warn(harm.warning(&amount));
         }
     }
-    Ok(())
 }
 
 async fn warn_of_retention(admin: &Admin, caller: &Caller<'_>, harm: Harm, cuts: &[PartitionCut]) {
@@ -106,20 +140,16 @@ async fn warn_of_retention(admin: &Admin, caller: &Caller<'_>, harm: Harm, cuts:
 
 /// Adds the affected partitions to `harmed`, by their harm. A topic that cannot be described causes an error after all others are added.
 #[io::boxed]
-async fn find_harmed(
-    admin: &Admin,
-    resource: &ConfigResource,
-    source: ConfigSource,
-    changes: &[ConfigChange],
-    harmed: &mut Vec<(Harm, Vec<PartitionCut>)>,
-) -> Result<(), ClientError> {
-    let (names, only_broker) = match resource.resource_type {
-        ResourceType::Topic => (vec![resource.name.clone()], None),
-        _ => (
-            admin.list_topics().await?.into_iter().map(|it| it.name).collect(),
-            resource.name.parse().ok().map(NodeId),
-        ),
+async fn find_harmed(admin: &Admin, changes: &Changes, harmed: &mut Harmed) -> Result<(), ClientError> {
+    let has_brokers = risky(changes).any(|(resource, _)| resource.resource_type == ResourceType::Broker);
+    let names: Vec<String> = match has_brokers {
+        true => admin.list_topics().await?.into_iter().map(|it| it.name).collect(),
+        false => risky(changes).map(|(topic, _)| topic.name.clone()).collect(),
     };
+    let of =
+        |kind, name: String| changes.get(&ConfigResource::new(kind, name)).map_or(&[][..], Vec::as_slice);
+    let of_broker =
+        |node: Option<NodeId>| node.map_or(&[][..], |it| of(ResourceType::Broker, it.to_string()));
     let (mut brokers, mut complete) = (BTreeMap::new(), Ok(()));
     for names in names.chunks(TOPICS_AT_ONCE) {
         let resources: Vec<_> =
@@ -134,13 +164,21 @@ async fn find_harmed(
                 }
                 (None, _) => continue,
             };
-            for it in topic
-                .partitions
-                .iter()
-                .filter(|it| only_broker.is_none_or(|node| it.replicas.contains(&node)))
-            {
-                let broker = broker_settings(admin, only_broker.or(it.leader), &mut brokers).await;
-                for harm in Layers::of(&settings, broker).harms(source, changes) {
+            for it in &topic.partitions {
+                let mut nodes = Vec::from_iter(it.replicas.iter().copied().map(Some));
+                nodes.retain(|node| *node != it.leader && !of_broker(*node).is_empty());
+                let mut harms = Vec::new();
+                for node in once(it.leader).chain(nodes) {
+                    let found = Layers::of(&settings, broker_settings(admin, node, &mut brokers).await)
+                        .harms(&[
+                            (ConfigSource::DynamicTopic, of(ResourceType::Topic, name.clone())),
+                            (ConfigSource::DynamicBroker, of_broker(node)),
+                            (ConfigSource::DynamicDefaultBroker, of(ResourceType::Broker, String::new())),
+                        ]);
+                    harms.retain(|harm| !found.contains(harm));
+                    harms.extend(found);
+                }
+                for harm in harms {
                     let cut = (
                         TopicPartition::new(name.as_str(), it.index),
                         it.leader,
