@@ -45,6 +45,7 @@ SUITES = [
     "replicas",
     "kcat",
     "command_line",
+    "cluster_file",
     "why",
     "telemetry",
     "monitoring",

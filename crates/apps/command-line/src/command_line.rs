@@ -7,6 +7,7 @@ use commands::backup::BackupArguments;
 use commands::balance::BalanceArguments;
 use commands::bus::BusVerb;
 use commands::cluster::ClusterVerb;
+use commands::cluster_file::{ApplyArguments, ExportArguments};
 use commands::config::ConfigVerb;
 use commands::connector::ConnectorVerb;
 use commands::consume::ConsumeArguments;
@@ -139,6 +140,10 @@ pub enum Command {
         #[command(subcommand)]
         verb: ConfigVerb,
     },
+    /// Print the topics, settings, users, ACLs, quotas, schemas, connectors and rules of a cluster as YAML
+    Export(ExportArguments),
+    /// Make a cluster match a file in the format of export: show the plan, then apply it
+    Apply(ApplyArguments),
     /// Single partitions: moves, leaders, records, producers
     Partition {
         /// The verb.

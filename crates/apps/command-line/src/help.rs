@@ -19,6 +19,8 @@ const GROUPS: [(&str, &[&str]); 8] = [
             "partition",
             "balance",
             "config",
+            "export",
+            "apply",
             "feature",
             "quota",
             "backup",

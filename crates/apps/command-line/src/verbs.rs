@@ -2,9 +2,9 @@
 
 use clap::CommandFactory;
 use commands::{
-    acl, audit, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, jms,
-    kubernetes, link, node, partition, perf, produce, quota, restore, rule, schema, security, token, top,
-    topic, txn, user, why,
+    acl, audit, backup, balance, bus, cluster, cluster_file, config, connector, consume, ctx, feature, group,
+    jms, kubernetes, link, node, partition, perf, produce, quota, restore, rule, schema, security, token,
+    top, topic, txn, user, why,
 };
 use operations::caller::Caller;
 use terminal::failure::Failure;
@@ -29,6 +29,8 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Group { verb } => group::perform(&verb, &Caller::Shell),
         Command::Txn { verb } => txn::perform(&verb, &Caller::Shell),
         Command::Config { verb } => config::perform(&verb, &Caller::Shell),
+        Command::Export(arguments) => cluster_file::export(&arguments),
+        Command::Apply(arguments) => cluster_file::apply(&arguments),
         Command::Partition { verb } => partition::perform(&verb, &Caller::Shell),
         Command::Balance(arguments) => balance::balance(&arguments, &Caller::Shell),
         Command::Backup(arguments) => backup::backup(&arguments, &Caller::Shell),

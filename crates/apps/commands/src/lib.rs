@@ -12,6 +12,7 @@ pub mod backup;
 pub mod balance;
 pub mod bus;
 pub mod cluster;
+pub mod cluster_file;
 pub mod config;
 pub mod connector;
 pub mod consume;

@@ -69,6 +69,11 @@ impl Failure {
         Self::new(FailureClass::NotFound, code, message)
     }
 
+    /// A dry run has found differences. The exit code is 9, so that a script can tell them from errors.
+    pub fn drift(message: impl fmt::Display) -> Self {
+        Self::new(FailureClass::Failed, "drift", message)
+    }
+
     /// A file that the command line names could not be read.
     pub fn unreadable(code: &'static str, error: &io::Error) -> Self {
         let class = match error.kind() {
@@ -162,7 +167,7 @@ impl Failure {
 
     /// The exit code of the process.
     pub fn exit_code(&self) -> ExitCode {
-        ExitCode::from(self.class as u8)
+        ExitCode::from(if self.code == "drift" { 9 } else { self.class as u8 })
     }
 }
 

@@ -23,6 +23,7 @@ pub(crate) const RACED: &str = "raced";
 const NOT_FOUND: &str = "not-found";
 
 /// A bus at a worker. It may not exist.
+#[derive(Clone)]
 pub(crate) struct Bus<'a> {
     pub(crate) worker: &'a Worker,
     pub(crate) name: String,
@@ -187,7 +188,7 @@ pub(super) fn is_error(kind: &str, answer: Option<&Json>) -> bool {
 }
 
 /// The body of a successful answer.
-pub(super) fn judged(worker: &Worker, status: StatusCode, json: Option<Json>) -> Result<Json, Failure> {
+pub(crate) fn judged(worker: &Worker, status: StatusCode, json: Option<Json>) -> Result<Json, Failure> {
     let message = line(json.as_ref().map_or("", |json| text(json, "message")));
     match status.as_u16() {
         200..300 => json.ok_or_else(|| worker.unexpected()),

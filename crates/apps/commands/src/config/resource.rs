@@ -17,7 +17,7 @@ use types::NodeId;
 use super::all_brokers;
 
 /// A broker answers for itself, so a request to one that does not exist would have to time out.
-async fn expect_broker(admin: &Admin, resource: &ConfigResource) -> Result<(), Failure> {
+pub(crate) async fn expect_broker(admin: &Admin, resource: &ConfigResource) -> Result<(), Failure> {
     match (resource.resource_type, resource.name.parse()) {
         (ResourceType::Broker | ResourceType::BrokerLogger, Ok(id)) => {
             missing::expect_broker(admin, NodeId(id)).await

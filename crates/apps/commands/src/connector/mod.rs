@@ -20,7 +20,7 @@ pub(crate) mod session;
 mod set;
 mod snapshot;
 mod state;
-mod validation;
+pub(crate) mod validation;
 
 use clap::{Args, Subcommand};
 use operations::arguments::AskArguments;

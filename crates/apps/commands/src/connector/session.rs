@@ -96,7 +96,7 @@ async fn open<'a>(
 }
 
 /// Such names would turn the path of a connector into another path.
-pub(super) fn parse_name(name: &str) -> Result<String, &'static str> {
+pub(crate) fn parse_name(name: &str) -> Result<String, &'static str> {
     match name.trim() {
         "" | "." | ".." => Err("the name of a connector cannot be empty, . or .."),
         name => Ok(name.to_owned()),

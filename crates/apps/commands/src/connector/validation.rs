@@ -13,8 +13,8 @@ use web::client::Method;
 const ERRORS_MAX: usize = 50;
 
 /// Fails with all mistakes that the worker finds, and shows its remarks. The worker must be [`Worker::hiding`] these settings.
-/// `stored` has the settings as this worker has shown them, whose hidden secrets it puts back itworker.
-pub(super) async fn validate(
+/// `stored` has the settings as this worker has shown them, whose hidden secrets it puts back itself.
+pub(crate) async fn validate(
     worker: &Worker,
     config: &Config,
     stored: &Config,

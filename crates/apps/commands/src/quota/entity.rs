@@ -83,7 +83,7 @@ pub(super) async fn existing_or_meant(
 }
 
 /// The entity as text: `user anna, default client-id`. A user with the name default is `user default`.
-pub(super) fn entity_name(entity: &QuotaEntity) -> String {
+pub(crate) fn entity_name(entity: &QuotaEntity) -> String {
     let parts = entity.iter().map(|(kind, name)| match name {
         Some(name) => format!("{kind} {name}"),
         None => format!("default {kind}"),

@@ -1,8 +1,8 @@
 //! `milena quota`: limits for users, clients and addresses (KIP-546).
 
 mod describe;
-mod entity;
-mod set;
+pub(crate) mod entity;
+pub(crate) mod set;
 mod unset;
 
 use clap::Subcommand;

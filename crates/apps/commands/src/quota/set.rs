@@ -31,7 +31,7 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
     alter(caller, &arguments.entity, values, &arguments.change, "set")
 }
 
-fn one_quota(text: &str) -> Result<(String, f64), String> {
+pub(crate) fn one_quota(text: &str) -> Result<(String, f64), String> {
     let (key, value) = key_value::parse(text)?;
     // Other names may be quotas of another version of Kafka: the cluster checks them.
     if !QUOTAS.contains(&key.as_str())

@@ -82,7 +82,7 @@ pub(crate) fn waiting(target: &Json) -> i64 {
 }
 
 /// Says what happens to the targets in a report if their rule becomes `after`.
-pub(super) fn warn_of_losses(caller: &Caller<'_>, report: &Json, after: &Json) {
+pub(crate) fn warn_of_losses(caller: &Caller<'_>, report: &Json, after: &Json) {
     for target in items(report, "targets") {
         let (old, new, id) =
             (target_in(member(report, "rule"), target), target_in(after, target), line(text(target, "id")));

@@ -19,7 +19,7 @@ const JSON_KEYWORDS: [&str; 10] =
     ["$schema", "$id", "$ref", "$defs", "definitions", "properties", "title", "oneOf", "anyOf", "allOf"];
 
 /// Reads a schema, without references. Unless a type is given, the extension or the content tells it.
-pub(super) fn read(path: &Path, schema_type: Option<SchemaType>) -> Result<SchemaText, Failure> {
+pub(crate) fn read(path: &Path, schema_type: Option<SchemaType>) -> Result<SchemaText, Failure> {
     of_text(&input::whole_text(path, ReferencedTexts::BYTES_MAX)?, path, schema_type)
 }
 

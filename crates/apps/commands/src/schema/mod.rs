@@ -11,7 +11,7 @@ mod changes;
 mod check;
 mod delete;
 mod diff;
-mod file;
+pub(crate) mod file;
 mod folders;
 mod get;
 mod imports;
@@ -21,7 +21,7 @@ mod plan;
 mod register;
 mod session;
 mod set;
-mod verdict;
+pub(crate) mod verdict;
 
 use clap::Subcommand;
 use operations::caller::Caller;

@@ -12,11 +12,11 @@ use super::imports::{self, Source};
 use super::session::Session;
 
 /// A schema with all that it refers to.
-pub(super) struct Parsed {
+pub(crate) struct Parsed {
     /// The file, or the subject and the version.
-    pub(super) name: String,
-    pub(super) schema: Schema,
-    pub(super) texts: ReferencedTexts,
+    pub(crate) name: String,
+    pub(crate) schema: Schema,
+    pub(crate) texts: ReferencedTexts,
 }
 
 impl Parsed {
@@ -54,7 +54,7 @@ impl Parsed {
         Ok(Self { schema: schema.map_err(|error| failure(error.into()).about(&name))?, name, texts })
     }
 
-    pub(super) fn problems(&self, old: &Self, direction: Direction, policy: Policy) -> Vec<Problem> {
+    pub(crate) fn problems(&self, old: &Self, direction: Direction, policy: Policy) -> Vec<Problem> {
         let found = self.schema.incompatibilities(&old.schema, direction, policy, &mut 0).into_iter();
         found
             .map(|it| Problem {
@@ -93,7 +93,7 @@ impl Parsed {
     }
 }
 
-fn directions(level: &str) -> &'static [Direction] {
+pub(crate) fn directions(level: &str) -> &'static [Direction] {
     match level.trim_end_matches("_TRANSITIVE") {
         "BACKWARD" => &[Direction::Backward],
         "FORWARD" => &[Direction::Forward],
@@ -113,7 +113,7 @@ pub(super) fn demand(level: &str) -> &'static str {
 }
 
 /// Each line begins with a line break.
-pub(super) fn in_words(problems: &[Problem]) -> String {
+pub(crate) fn in_words(problems: &[Problem]) -> String {
     let hint = |problem: &Problem| {
         problem.hint.as_ref().map(|hint| format!("\n    hint: {hint}")).unwrap_or_default()
     };

@@ -7,7 +7,7 @@ mod describe;
 mod empty;
 mod list;
 mod of_services;
-mod replication_factor;
+pub(crate) mod replication_factor;
 mod storage;
 pub(crate) mod storage_plan;
 mod tier;

@@ -9,7 +9,7 @@ use terminal::failure::{Failure, FailureClass};
 use types::{ErrorCode, NodeId, TopicPartition};
 
 /// Gives each partition of the topics `factor` replicas. New ones are copied in the background.
-pub(super) async fn alter(
+pub(crate) async fn alter(
     admin: &Admin,
     topics: &[String],
     factor: usize,

@@ -42,7 +42,7 @@ impl Storage {
     }
 
     /// Empty if the topic has the mode `target`, or is on its way there.
-    pub(super) fn changes(&self, target: StorageMode) -> Vec<ConfigChange> {
+    pub(crate) fn changes(&self, target: StorageMode) -> Vec<ConfigChange> {
         let mut wanted = match target {
             _ if self.target() == target => return Vec::new(),
             StorageMode::Local => vec![(RECALL, Some("true"))],

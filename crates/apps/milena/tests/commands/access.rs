@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use crate::commands::node::{Node, Told, milena, run};
 
-const USERS: &str = "listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
+pub(super) const USERS: &str = "listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
                      username=\"admin\" password=\"lion\" user_admin=\"lion\";";
 
 /// The settings of a client for `--command-config`.
-fn login(node: &Node, user: &str, mechanism: &str, module: &str, password: &str) -> String {
+pub(super) fn login(node: &Node, user: &str, mechanism: &str, module: &str, password: &str) -> String {
     let path: PathBuf = node.directory().join(format!("{user}.properties"));
     let text = format!(
         "security.protocol=SASL_PLAINTEXT\nsasl.mechanism={mechanism}\nsasl.jaas.config=org.apache.kafka.common.security.{module} \

@@ -12,6 +12,7 @@ use crate::commands::ports;
 const ELSEWHERE: &[(&str, &[&str])] = &[
     ("access.rs", &["tls"]),
     ("buses.rs", &["bus", "incomplete-replay", "no-bus"]),
+    ("cluster_file", &["cluster-file", "drift"]),
     ("connectors", &["connect", "connector", "connector-failed", "no-connector"]),
     ("moves.rs", &["move-ended"]),
     ("offsets.rs", &["group-exists"]),

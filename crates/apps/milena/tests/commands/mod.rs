@@ -6,6 +6,7 @@ mod access;
 mod admin;
 mod backups;
 mod buses;
+mod cluster_file;
 mod clusters;
 mod codes;
 mod connectors;

@@ -52,7 +52,10 @@ pub fn parse_override(text: &str) -> Result<(String, String), ConfigError> {
 }
 
 /// A value without its unit. A plain number, or a value of a key without a unit, is not changed: the broker checks it.
-fn plain(key: &str, value: String) -> Result<String, String> {
+///
+/// # Errors
+/// Describes the expected form.
+pub fn plain(key: &str, value: String) -> Result<String, String> {
     let typed = value.trim();
     if typed.is_empty() || typed.parse::<f64>().is_ok() {
         return Ok(value);

@@ -49,22 +49,40 @@ impl Worker {
         kind: &'static ServiceKind,
         timeout: Duration,
     ) -> Result<Self, Failure> {
+        let Ok([worker]) = <[_; 1]>::try_from(Self::of_each_url(found, kind, timeout)?) else {
+            return Err(Failure::usage("setting", "expected the URL of one worker"));
+        };
+        Ok(worker)
+    }
+
+    /// A client for each node of a schema registry, for the requests that its own client lacks.
+    ///
+    /// # Errors
+    /// If the certificates or the proxy cannot be used.
+    pub fn of_registry(found: Registry, timeout: Duration) -> Result<Vec<Self>, Failure> {
+        Self::of_each_url(found, &crate::registry::KIND, timeout)
+    }
+
+    fn of_each_url(
+        found: Registry,
+        kind: &'static ServiceKind,
+        timeout: Duration,
+    ) -> Result<Vec<Self>, Failure> {
         let Registry { mut settings, has_cluster_login, checks_rights, .. } = found;
         settings.answer_timeout = timeout;
         settings.connect_timeout = settings.connect_timeout.min(timeout / 2);
-        let Ok([pool]) = <[_; 1]>::try_from(settings.pools().map_err(registry::failure)?) else {
-            return Err(Failure::usage("setting", "expected the URL of one worker"));
-        };
-        Ok(Self {
-            url: settings.urls().concat(),
+        let pools = settings.pools().map_err(registry::failure)?;
+        let each = settings.urls().into_iter().zip(pools).map(|(url, pool)| Self {
+            url,
             kind,
             pool: Arc::new(pool),
-            login: settings.login,
+            login: settings.login.clone(),
             takes_cluster_login: has_cluster_login,
             checks_rights,
             timeout,
             secrets: Arc::default(),
-        })
+        });
+        Ok(each.collect())
     }
 
     /// The URL, without a login.
@@ -205,7 +223,11 @@ impl Worker {
     }
 
     fn noun(&self) -> &'static str {
-        if self.kind.name == connection::services::CONNECT { "a worker" } else { "a server for JMS" }
+        match self.kind.name {
+            connection::services::CONNECT => "a worker",
+            connection::services::REGISTRY => "a registry",
+            _ => "a server for JMS",
+        }
     }
 }
 
