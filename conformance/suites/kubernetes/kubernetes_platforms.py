@@ -86,6 +86,6 @@ def thousand_topics(plane: ControlPlane) -> None:
         equal((len(release.json("topic list")), len(release.json("acl list"))), (1000, 2002), "topics and ACLs")
         *kept, last = values["topics"]
         log = release.upgrade(topics=[*kept, last | {"config": {"retention.ms": "4d"}}], acls=values["acls"][1:])
-        commands = [line for line in log.splitlines() if "$ milena" in line]
-        true(len(commands) == 1 and f"topic alter {last['name']}" in commands[0], f"the commands: {commands[:5]}")
+        changes = [line for line in log.splitlines() if any(f"{sign} topic " in line for sign in "+~-")]
+        true(len(changes) == 1 and f"~ topic {last['name']}" in changes[0], f"the changes: {changes[:5]}")
         equal(len(release.json("acl list")), 2001, "the ACLs")

@@ -137,7 +137,7 @@ def untidy(plane):
         plane.run(f"kubectl scale statefulset {NAME}-old --replicas 2")
         release.upgrade(image={"tag": "next"}, topics=[{"name": "lonely", "replicationFactor": 3}])
         equal(images(release), ["milena:next"] * 4, "the images")
-        release.refused("topic create", topics=[{"name": "a.b"}, {"name": "a_b"}, {"name": "later"}])
+        release.refused("a_b collides with a.b", topics=[{"name": "a.b"}, {"name": "a_b"}, {"name": "later"}])
         true("later" in release.milena("topic list -o name").split(), "the topic behind a refused one")
         release.milena("topic delete large")
         release.refused("would get the id", pools={"new": {"replicaCount": 1, "firstId": 100}})

@@ -70,20 +70,21 @@ fn complete_secrets(api: &Api, plan: &Plan, patience: Duration) -> Result<(), Fa
 
 /// Sets the passwords of the users. One whose Secret is late holds up no other.
 fn users(api: &Api, cluster: &Cluster, plan: &Plan, patience: Duration) -> Result<(), Failure> {
-    let (mut secrets, mut late) = (Secrets::new(api), Vec::new());
+    let (mut secrets, mut known, mut late) = (Secrets::new(api), Vec::new(), Vec::new());
     for user in &plan.users {
         match client_secrets::password(&secrets, plan, user)? {
-            Some(password) => resources::user(cluster, &user.name, &password)?,
+            Some(password) => known.push((user.name.as_str(), password)),
             None => late.push(user),
         }
     }
+    resources::users(cluster, &known)?;
     let began = Instant::now();
     for user in late {
         let missing = || client_secrets::missing(&secrets, plan, user);
         await_secret(patience.saturating_sub(began.elapsed()), &missing)?;
         let vanished = || stopped(format!("the password of user {} has been removed again", user.name));
         let password = client_secrets::password(&secrets, plan, user)?.ok_or_else(vanished)?;
-        resources::user(cluster, &user.name, &password)?;
+        resources::users(cluster, &[(&user.name, password)])?;
     }
     // A password may have arrived or changed during the restarts.
     if !plan.users.is_empty() {

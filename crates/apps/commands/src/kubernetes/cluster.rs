@@ -15,6 +15,7 @@ use terminal::properties_file;
 use tokio::runtime::Runtime;
 
 use super::{stopped, tell};
+use crate::cluster_file::{Node, Options, Prune, Session, reconcile};
 
 pub(super) struct Cluster {
     runtime: Runtime,
@@ -47,9 +48,16 @@ impl Cluster {
         block_on(&self.runtime, work)
     }
 
-    /// Writes a file that only this user reads, for a command.
-    pub(super) fn file(&self, name: &str, content: &str) -> Result<String, Failure> {
-        Ok(keep(self.scratch.path(), name, content)?.display().to_string())
+    /// Does what `milena apply` does with these sections. An entry that the brokers reject holds up no other.
+    pub(super) fn apply(&self, sections: &serde_json::Value, prune: Prune) -> Result<(), Failure> {
+        let options = Options {
+            prune,
+            resets_secrets: true,
+            accepts_risks: true,
+            skips_mistakes: true,
+            is_dry_run: false,
+        };
+        self.wait(reconcile(&Session::new(&self.admin, &self.arguments), &of_values(sections), &options))
     }
 
     /// Runs a command of this program. The words of `command` are ours; `more` may have those of users.
@@ -69,6 +77,10 @@ impl Cluster {
             false => Err(stopped(format!("{shown} has failed; the lines before this one say why"))),
         }
     }
+}
+
+pub(super) fn of_values(json: &serde_json::Value) -> Node {
+    Node::of_json(&"values".into(), json)
 }
 
 fn shown(word: &str) -> String {

@@ -11,7 +11,7 @@
 //! | `restart`, `scaling`, `topics`, `resources` | outdated pods; brokers that come and go; topics; users and ACLs |
 //! | `containers` | what runs before a node or a service starts, and `helm test` |
 //! | `api`, `lease`, `pods` | Kubernetes |
-//! | `cluster` | Milena's cluster |
+//! | `cluster` | Milena's cluster, to which the code of `milena apply` applies the topics, users and ACLs |
 //!
 //! *Invariant:* a Job that is killed at any step can run again.
 //! *Invariant:* no step deletes a volume, a Secret or a topic.

@@ -99,7 +99,7 @@ pub(super) struct Upgrade {
     pub(super) throttle: String,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Topic {
     pub(super) name: String,
@@ -229,7 +229,7 @@ fn repeated(names: &[String]) -> Option<&String> {
 
 impl Topic {
     /// Its settings as `KEY=VALUE`.
-    pub(super) fn settings(&self) -> Vec<String> {
+    fn settings(&self) -> Vec<String> {
         let text =
             |value: &serde_json::Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         self.config.iter().map(|(key, value)| format!("{key}={}", text(value))).collect()
