@@ -392,3 +392,22 @@ tests:
           - {labels: '{alertname="RegistryFault"}', value: 1}
           - {labels: '{alertname="ConnectorFailed"}', value: 1}
           - {labels: '{alertname="CertificateExpires"}', value: 2}
+  - name: the storage of a team is the sum of all brokers
+    interval: 1m
+    input_series:
+      - series: 'milena_team_stored_bytes{job="milena", instance="a", team="risk"}'
+        values: 40x9
+      - series: 'milena_team_stored_bytes{job="milena", instance="b", team="risk"}'
+        values: 39x4 40x4
+      - series: 'milena_team_storage_limit_bytes{job="milena", instance="a", team="risk"}'
+        values: 100x9
+      - series: 'milena_team_storage_limit_bytes{job="milena", instance="b", team="risk"}'
+        values: 100x9
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing"})'
+        eval_time: 3m
+        exp_samples: []
+      - expr: 'count by (alertname, team) (ALERTS{alertstate="firing"})'
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="TeamNearsStorageLimit", team="risk"}', value: 1}

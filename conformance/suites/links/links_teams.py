@@ -54,15 +54,22 @@ def run(world: Any) -> None:
             milena(main, "link", "reverse", "back", "--from", standby.bootstrap, "--yes", "-c", "sync.interval.ms=200")
             await_teams(main, {"risk": (["User:carol"], 2), **shop, "unrelated": ([], 2)})
             equal("User:ann" in milena(main, "acl", "list"), False, "whether ann keeps an ACL")
-    with case("Kafka takes over with the members' ACLs, and Milena has the teams again afterwards"), brokers.Milena(overrides=SECURED) as node:
+    with (
+        case("Kafka takes over with the members' ACLs, and Milena has the teams again afterwards"),
+        brokers.Milena(overrides=SECURED) as node,
+    ):
         create_teams(node)
         before = teams(node)
         often = {"metadata.log.max.record.bytes.between.snapshots": 1024}
         with node.away(), brokers.Oracle(node.data, SECURED | often) as oracle:
-            search(r"name=risk\., patternType=PREFIXED", kafka.tool("kafka-acls", "--bootstrap-server", oracle.bootstrap, "--list"))
+            search(
+                r"name=risk\., patternType=PREFIXED", kafka.tool("kafka-acls", "--bootstrap-server", oracle.bootstrap, "--list")
+            )
             equal(len(kcat.consume(oracle, "risk.scores")), 10, "the records")
             refused(oracle, "does not support teams", "team", "list")
+            snapshots = lambda: set(node.data.glob("__cluster_metadata-0/*.checkpoint"))
+            older = snapshots()
             milena(oracle, "topic", "create", "risk.more", "--partitions", 20)
-            processes.wait_until(lambda: oracle.said("Finished snapshot") or oracle.said("Successfully wrote snapshot"), SECONDS, "a snapshot")
+            processes.wait_until(lambda: snapshots() - older, SECONDS, "a snapshot")
             oracle.stop()
         equal(teams(node), before, "the teams")

@@ -146,7 +146,7 @@ def diskless_faults():
 
 def service_faults() -> set[str]:
     """The services of a node fail one after the other; the names of the alerts that have fired."""
-    names = {"ConnectorFailed", "RegistryFault", "ServiceDown", "CertificateExpires"}
+    names = {"ConnectorFailed", "RegistryFault", "ServiceDown", "CertificateExpires", "TeamNearsStorageLimit"}
     with Whole() as node, Secured("--days", "20") as old:
         page = processes.free_port()
         old.add("localhost", {"milena.http.listener": f"127.0.0.1:{page}", "milena.http.password": ""})
@@ -160,6 +160,10 @@ def service_faults() -> set[str]:
                 node.milena("produce", "broken", stdin=b"no JSON\n")
                 node.attempt("connector", "create", "stuck", "connector.class=FileStreamSink", "file=out", "topics=broken")
                 server.await_alert("ConnectorFailed")
+            with case("alert TeamNearsStorageLimit"):
+                node.milena("team", "create", "risk", "--storage", "100kB")
+                node.milena("produce", "risk.scores", stdin=b"x" * 85_000 + b"\n")
+                server.await_alert("TeamNearsStorageLimit")
             with case("alert RegistryFault"):
                 node.milena("config", "set", "topic", "_schemas", "cleanup.policy=delete")
                 server.await_alert("RegistryFault")

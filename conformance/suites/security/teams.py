@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import secrets
 import shlex
 import subprocess
 import time
@@ -11,13 +12,23 @@ from typing import Any
 from harness import processes
 from harness.checks import case, equal, guaranteed, search, true
 from harness.nodes import brokers, kafka
-from harness.nodes.secured_clusters import SecuredCluster
+from harness.nodes.clusters import Member
+from harness.nodes.secured_clusters import CLIENTS, MECHANISMS, USERS, SecuredCluster
 from harness.scenes import play
+from harness.security import protection
 
 MILENA_ONLY = "Kafka has no teams"
 SECONDS = 90
 RATE = 4_000_000
 RECORD = b"x" * 990
+PASSWORDS = {user: secrets.token_hex() for user in ("ann", "bob")}
+
+
+class Shared(SecuredCluster):
+    """Members also have PLAIN passwords, because Kafka 4 rejects the SCRAM nonce of Debian's librdkafka."""
+
+    def settings_of(self, node: Member) -> dict[str, object]:
+        return {**super().settings_of(node), **protection.logins(CLIENTS, MECHANISMS, USERS | PASSWORDS, own="node")}
 
 
 class Tenants:
@@ -51,14 +62,12 @@ class Tenants:
         return kafka.finish(tool, *words, stdin=stdin, seconds=SECONDS)[1]
 
     def kcat(self, user: str, line: str) -> list[str]:
-        with open(self.settings(user)) as file:
-            text = file.read()
         settings = {
             "security.protocol": "sasl_ssl",
             "ssl.ca.location": self.cluster.authority.certificate,
-            "sasl.mechanism": search(r"sasl.mechanism=(\S+)", text)[1],
+            "sasl.mechanism": "PLAIN",
             "sasl.username": user,
-            "sasl.password": search(r'password="([^"]+)"', text)[1],
+            "sasl.password": PASSWORDS[user],
         }
         return ["kcat", "-b", self.servers(), *(f"-X{key}={value}" for key, value in settings.items()), *shlex.split(line)]
 
@@ -82,7 +91,7 @@ class Tenants:
 
 
 def run(world: Any) -> None:
-    with case("the page creates two teams"), SecuredCluster(["milena"] * 3, (), combined=3) as cluster:
+    with case("the page creates two teams"), Shared(["milena"] * 3, (), combined=3) as cluster:
         tenants = Tenants(cluster)
         page = (brokers.ROOT / "docs/teams.md").read_text()
         for line in search(r"(?s)## Create teams\s+```sh\n(.*?)```", page)[1].splitlines():
@@ -98,7 +107,10 @@ def ownership(tenants: Tenants) -> None:
     tenants.librdkafka("ann", "-P -t risk.own -X transactional.id=risk.loader", b"a\nb\n")
     read = tenants.java("ann", "kafka-console-consumer", "--topic risk.own --group risk.app --from-beginning --max-messages 2")
     search("total of 2 messages", read)
-    search("Authorization failed", tenants.java("bob", "kafka-topics", "--create --topic risk.other").replace("not allowed", "Authorization failed"))
+    search(
+        "Authorization failed",
+        tenants.java("bob", "kafka-topics", "--create --topic risk.other").replace("not allowed", "Authorization failed"),
+    )
     search("Topic authorization failed", tenants.librdkafka("bob", "-C -e -t risk.own"))
     true("risk." not in tenants.java("bob", "kafka-topics", "--list"), "bob lists a topic of risk")
     equal(list(tenants.rows("team list", "bob")), ["shop"], "the teams that bob sees")
@@ -146,7 +158,10 @@ def storage(tenants: Tenants) -> None:
     search("Policy violation", sent)
     stored = tenants.rows("team list", "ann")["logs"]["stored_bytes"]
     guaranteed(2_900_000 <= stored <= 3_060_000, True, f"{stored} bytes are stored")
-    search("the limit storage of team logs is 3MB", tenants.java("ann", "kafka-console-producer", "--topic logs.b", b"y" * 200_000 + b"\n"))
+    search(
+        "the limit storage of team logs is 3MB",
+        tenants.java("ann", "kafka-console-producer", "--topic logs.b", b"y" * 200_000 + b"\n"),
+    )
     search("team.storage-limit", tenants.milena("why partition logs.a-0", "ann"))
     search(r"teams .* storage limit[^$]*team logs", " ".join(doctor(tenants).split()))
     tenants.librdkafka("ann", "-G logs.reader -X auto.offset.reset=earliest -c 10 logs.a")
@@ -187,7 +202,16 @@ def write_rate(tenants: Tenants) -> None:
     tenants.milena(f"team create fast --members ann --write {RATE}B/s")
     tenants.topic("fast.even", 6)
     tenants.topic("fast.hot", 1)
-    load = ["--num-records", "400000", "--record-size", "990", "--throughput", "-1", "--command-property", "buffer.memory=4000000"]
+    load = [
+        "--num-records",
+        "400000",
+        "--record-size",
+        "990",
+        "--throughput",
+        "-1",
+        "--command-property",
+        "buffer.memory=4000000",
+    ]
     login = ["--bootstrap-server", tenants.servers(), "--command-config", tenants.settings("ann")]
     with running(kafka.java(kafka.TOOLS["kafka-producer-perf-test"], "--topic", "fast.even", *login, *load)):
         check_rate("Java, six partitions", lambda: tenants.records("fast.even", 6))
@@ -209,7 +233,9 @@ def read_rate(tenants: Tenants) -> None:
     """the read rate holds within 10 %, and counts for the reader's team"""
     tenants.milena("team create source --members ann --read 1kB/s")
     tenants.topic("source.large", 6)
-    tenants.librdkafka("ann", "-P -t source.large -X batch.size=50000 -X sticky.partitioning.linger.ms=0", (RECORD + b"\n") * 70_000)
+    tenants.librdkafka(
+        "ann", "-P -t source.large -X batch.size=50000 -X sticky.partitioning.linger.ms=0", (RECORD + b"\n") * 70_000
+    )
     tenants.milena("team share source.large --with shop")
     tenants.milena(f"team set shop --read {RATE}B/s")
     tenants.await_brokers()

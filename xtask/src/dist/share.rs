@@ -13,8 +13,9 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 81] = [
+const PAGES: [&str; 84] = [
     "alerts.md",
+    "apply.md",
     "audit-reference.md",
     "audit.md",
     "backup.md",
@@ -90,6 +91,8 @@ const PAGES: [&str; 81] = [
     "sql.md",
     "standby.md",
     "streams-groups.md",
+    "teams-reference.md",
+    "teams.md",
     "tiered-storage.md",
     "tools-reference.md",
     "tutorial.md",

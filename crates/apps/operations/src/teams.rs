@@ -24,11 +24,17 @@ pub fn parse_limit(limit: Limit, typed: &str) -> Result<Option<i64>, String> {
         _ if typed.eq_ignore_ascii_case("unlimited") => return Ok(Some(Limit::UNLIMITED)),
         Limit::Partitions | Limit::Replication => (typed.parse().ok(), "a number"),
         Limit::Storage => (bytes(typed), "a size such as 500GiB"),
-        Limit::Retention => (duration::parse_with_unit(typed)?.as_millis().try_into().ok(), "a duration such as 30d"),
-        Limit::Write | Limit::Read => (bytes(typed.strip_suffix("/s").unwrap_or(typed)), "a rate such as 20MB/s"),
+        Limit::Retention => {
+            (duration::parse_with_unit(typed)?.as_millis().try_into().ok(), "a duration such as 30d")
+        }
+        Limit::Write | Limit::Read => {
+            (bytes(typed.strip_suffix("/s").unwrap_or(typed)), "a rate such as 20MB/s")
+        }
     };
     match number.and_then(|number: u64| i64::try_from(number).ok()).filter(|number| *number <= Limit::MAX) {
-        Some(number) if number < limit.min() => Err(format!("expected at least {}", limit.words(limit.min()))),
+        Some(number) if number < limit.min() => {
+            Err(format!("expected at least {}", limit.words(limit.min())))
+        }
         Some(number) => Ok(Some(number)),
         None => Err(format!("expected {example}, unlimited or default")),
     }
@@ -89,9 +95,12 @@ mod tests {
             assert_eq!(parse_limit(limit, &limit.words(value)), Ok(Some(value)), "{typed}");
         }
         assert_eq!(parse_limit(Limit::Storage, "default"), Ok(None));
-        for (limit, typed) in
-            [(Limit::Storage, "500"), (Limit::Retention, "30"), (Limit::Partitions, "-1"), (Limit::Write, "0")]
-        {
+        for (limit, typed) in [
+            (Limit::Storage, "500"),
+            (Limit::Retention, "30"),
+            (Limit::Partitions, "-1"),
+            (Limit::Write, "0"),
+        ] {
             assert!(parse_limit(limit, typed).is_err(), "{typed}");
         }
     }

@@ -101,7 +101,7 @@ pub(crate) const KEYS: &[NodeKey] = &[
     implemented("milena.replica.durability", Text, Some("synced"), OneOf(&["synced", "page-cache"]))
         .meaning("When this node may acknowledge records, committed offsets and transactions: once they are synced to the disk (synced), or once they are written, as in Apache Kafka (page-cache)."),
     implemented("milena.replicate.on.growth", Boolean, Some("false"), Any)
-        .meaning("Whether the replication settings of the internal topics are the defaults of a single node, so that these topics get replicas on the second and the third broker, and the controller replaces the replicas of unregistered brokers. It is true unless the settings have process.roles, and has no effect if they have default.replication.factor. Only controllers read this key."),
+        .meaning("Whether the replication settings of the internal topics are the defaults of a single node, so that these topics get replicas on the second and the third broker, and the controller replaces the replicas of unregistered brokers. It is true unless the settings have process.roles, and has no effect if they have default.replication.factor. In the file of a broker with a controller, it also makes that controller a voter when the quorum needs one. Only controllers read this key."),
     implemented("milena.rest.config", Text, None, Any)
         .meaning("A file with additional settings of the node's HTTP API, in the format of Confluent's kafka-rest.properties: TLS, origins of web pages, limits, and the address of the schema registry."),
     implemented("milena.rest.host.names", List, Some(""), Any)

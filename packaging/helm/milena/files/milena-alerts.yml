@@ -161,6 +161,16 @@ groups:
           summary: "The source of the link {{ $labels.link }} has records that are not copied"
           description: "They lie beyond the stop point of a promoted topic."
           action: milena explain LinkLateWrites
+      - alert: TeamNearsStorageLimit
+        expr: |-
+          sum by (job, team) (milena_team_stored_bytes{job=~"milena.*"})
+          >= 0.8 * max by (job, team) (milena_team_storage_limit_bytes{job=~"milena.*"})
+        labels:
+          severity: warning
+        annotations:
+          summary: "The team {{ $labels.team }} has used 80 % of its storage limit"
+          description: "At the limit, its writes are rejected."
+          action: milena explain TeamNearsStorageLimit
       - alert: ConsumerGroupLag
         expr: 'max by (job, consumergroup, topic) (kafka_consumergroup_lag_seconds{job=~"milena.*"}) > 600'
         for: 10m

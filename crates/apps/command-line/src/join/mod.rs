@@ -74,7 +74,7 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<N
     let settings = write_settings(&directory, arguments, &facts, node_id, port)?;
     let quorum = match settings.get("process.roles") {
         Some("broker") => NewQuorum::Static,
-        // The log starts with a leader that does not know this node. In a static quorum, that would bar it from elections.
+        // The quorum is dynamic, although its log may start as a static one whose leader does not know this node.
         _ => NewQuorum::Voters(facts.voters_without(node_id)),
     };
     let cluster_id = facts.cluster_id;

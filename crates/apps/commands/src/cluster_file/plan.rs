@@ -82,6 +82,8 @@ pub(super) struct Plan<'a> {
     pub(super) config_changes: BTreeMap<ConfigResource, Vec<ConfigChange>>,
     /// What stays as it is although the file may differ, by the reason.
     pub(super) notes: BTreeMap<&'static str, Vec<String>>,
+    /// Whether teams or limits change. The cluster can only validate topics against its present limits.
+    pub(super) changes_limits: bool,
     lines: BTreeMap<String, usize>,
 }
 
@@ -99,6 +101,7 @@ impl<'a> Plan<'a> {
             risks,
             config_changes,
             notes,
+            changes_limits: false,
             lines,
         }
     }

@@ -8,11 +8,14 @@ use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
 
+/// A change, and the name that the output gives it.
+type Decided = Result<(Change, String), Failure>;
+
 /// Sends the change that `decide` makes of the current teams, and prints `sentence` about it with the fields name and outcome.
 pub(super) fn alter(
     (caller, arguments): (&Caller<'_>, &ChangeArguments),
     (sentence, participle): (&'static str, &str),
-    decide: &dyn Fn(&Teams) -> Result<(Change, String), Failure>,
+    decide: &dyn Fn(&Teams) -> Decided,
 ) -> Result<(), Failure> {
     let name = caller.ask(&arguments.ask, async |admin| {
         let (change, name) = decide(&operations::teams::of_cluster(admin).await?.0)?;
@@ -22,7 +25,8 @@ pub(super) fn alter(
         let prefix = change.settings.iter().find(|(key, _)| Key::parse(key) == Some(Key::Prefix));
         if let Some((_, Some(prefix))) = prefix {
             let topics = admin.list_topics().await.unwrap_or_default();
-            let owned = Vec::from_iter(topics.into_iter().map(|it| it.name).filter(|it| it.starts_with(prefix)));
+            let owned =
+                Vec::from_iter(topics.into_iter().map(|it| it.name).filter(|it| it.starts_with(prefix)));
             if !owned.is_empty() {
                 caller.note(format!("the prefix {prefix} includes existing topics: {}", some_of(owned)));
             }

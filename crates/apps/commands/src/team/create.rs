@@ -33,7 +33,11 @@ pub struct CreateArguments {
 pub(super) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let mut change = Change::new(&arguments.team, Action::Create);
     change.set(Key::Prefix, Some(arguments.prefix.as_ref().unwrap_or(&format!("{}.", arguments.team))));
-    arguments.members.iter().flat_map(|it| &it.0).for_each(|member| change.set(Key::Member(member), Some("")));
+    arguments
+        .members
+        .iter()
+        .flat_map(|it| &it.0)
+        .for_each(|member| change.set(Key::Member(member), Some("")));
     arguments.limits.add_to(&mut change);
     let decide = |_: &_| Ok((change.clone(), arguments.team.clone()));
     alter((caller, &arguments.change), ("team {name} {outcome}", "created"), &decide)

@@ -33,6 +33,8 @@ pub(super) fn defaults(arguments: &DefaultsArguments, caller: &Caller<'_>) -> Re
         return alter((caller, &arguments.change), ("{name} {outcome}", "changed"), &decide);
     }
     let limits = caller.ask(ask, of_cluster)?.0.limits(NO_TEAM);
-    let item = |limit: Limit| Value::object([("name", limit.name().into()), ("value", limit_value(limit, limits.get(limit)))]);
+    let item = |limit: Limit| {
+        Value::object([("name", limit.name().into()), ("value", limit_value(limit, limits.get(limit)))])
+    };
     caller.show(ask, Report::many(Limit::ALL.map(item).into(), View::Table(COLUMNS)))
 }

@@ -26,8 +26,12 @@ const FACTS: &[Column] = &[
     column("max retention", "limits.max-retention"),
 ];
 
-const SHARES: &[Column] =
-    &[column("SHARED TOPIC", "name"), column("OWNER", "owner"), column("WITH", "team"), column("ACCESS", "access")];
+const SHARES: &[Column] = &[
+    column("SHARED TOPIC", "name"),
+    column("OWNER", "owner"),
+    column("WITH", "team"),
+    column("ACCESS", "access"),
+];
 
 #[derive(Args, Clone, Debug)]
 pub struct DescribeArguments {
@@ -44,7 +48,12 @@ pub(super) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
     let topics = Vec::from_iter(usage.topics.iter().filter(|topic| topic.team == name));
     let mut fields = fields(&teams, existing(&teams, name)?, &topics);
     let item = |owner: &str, Share { topic, team, access }| {
-        Value::object([("name", topic.into()), ("owner", owner.into()), ("team", team.into()), ("access", access.name().into())])
+        Value::object([
+            ("name", topic.into()),
+            ("owner", owner.into()),
+            ("team", team.into()),
+            ("access", access.name().into()),
+        ])
     };
     let shares = teams.iter().flat_map(|owner| {
         let shares = owner.shares().filter(move |share| [owner.name(), share.team].contains(&name));

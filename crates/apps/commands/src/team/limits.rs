@@ -45,7 +45,9 @@ fn typed(limit: Limit) -> impl Fn(&str) -> Result<Typed, String> + Clone {
 impl LimitArguments {
     pub(super) fn add_to(&self, change: &mut Change) {
         let Self { partitions, storage, min_replication, max_retention, write, read } = *self;
-        for Typed(limit, value) in [partitions, storage, min_replication, max_retention, write, read].into_iter().flatten() {
+        for Typed(limit, value) in
+            [partitions, storage, min_replication, max_retention, write, read].into_iter().flatten()
+        {
             change.set(Key::Limit(limit), value.map(|value| value.to_string()).as_deref());
         }
     }

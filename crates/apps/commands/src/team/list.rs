@@ -36,7 +36,8 @@ pub(super) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
     let mut topics = BTreeMap::<&str, Vec<_>>::new();
     usage.topics.iter().for_each(|topic| topics.entry(&topic.team).or_default().push(topic));
     let visible = teams.iter().filter(|team| !team.prefix().is_empty());
-    let items = visible.map(|team| Value::Object(fields(&teams, team, &topics.remove(team.name()).unwrap_or_default())));
+    let items = visible
+        .map(|team| Value::Object(fields(&teams, team, &topics.remove(team.name()).unwrap_or_default())));
     caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }
 
@@ -49,14 +50,19 @@ pub(super) fn read(ask: &AskArguments, caller: &Caller<'_>) -> Result<(Teams, Us
 pub(super) fn fields(teams: &Teams, team: &Team, topics: &[&TopicUsage]) -> Vec<(String, Value)> {
     let limits = teams.limits(team.name());
     let limits = Limit::ALL.map(|limit| (limit.name(), limit_value(limit, limits.get(limit))));
-    let member = |member: &str| Value::from(member).in_words(member.strip_prefix("User:").unwrap_or(member).to_owned());
+    let member = |member: &str| {
+        Value::from(member).in_words(member.strip_prefix("User:").unwrap_or(member).to_owned())
+    };
     let fields = [
         ("name", team.name().into()),
         ("prefix", team.prefix().into()),
         ("members", Value::list(team.members().map(member))),
         ("topics", topics.len().into()),
         ("partitions", topics.iter().map(|topic| i64::from(topic.partitions)).sum::<i64>().into()),
-        ("stored_bytes", topics.iter().map(|topic| stored_bytes(topic)).sum::<Option<i64>>().map(Value::bytes).into()),
+        (
+            "stored_bytes",
+            topics.iter().map(|topic| stored_bytes(topic)).sum::<Option<i64>>().map(Value::bytes).into(),
+        ),
         ("limits", Value::object(limits)),
     ];
     fields.map(|(key, value)| (key.to_owned(), value)).into()

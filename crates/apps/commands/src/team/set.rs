@@ -49,7 +49,9 @@ pub(super) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
         // A mistyped name must not look like a revoked access.
         let team = existing(teams, &arguments.team)?;
         match removed().find(|member| team.get(Key::Member(member)).is_none()) {
-            Some(member) => Err(Failure::not_found("team", format!("{member} is not a member of team {}", team.name()))),
+            Some(member) => {
+                Err(Failure::not_found("team", format!("{member} is not a member of team {}", team.name())))
+            }
             None => Ok((change.clone(), arguments.team.clone())),
         }
     };

@@ -50,13 +50,15 @@ enum By {
 /// Runs the command.
 pub fn usage(arguments: &UsageArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let now_ms = Clock::System.now_ms();
-    let idle_ms = arguments.idle.map(|idle| (now_ms - i64::try_from(idle.as_millis()).unwrap_or(now_ms)).max(0));
+    let idle_ms =
+        arguments.idle.map(|idle| (now_ms - i64::try_from(idle.as_millis()).unwrap_or(now_ms)).max(0));
     let since_ms = idle_ms.or(arguments.since).unwrap_or(now_ms - DAY_MS);
     if since_ms > now_ms {
         return Err(Failure::unparsed("--since is in the future"));
     }
-    let ((teams, sees_all), usage) = caller
-        .ask(&arguments.ask, async |admin| Ok((of_cluster(admin).await?, admin.describe_usage(Some(since_ms)).await?)))?;
+    let ((teams, sees_all), usage) = caller.ask(&arguments.ask, async |admin| {
+        Ok((of_cluster(admin).await?, admin.describe_usage(Some(since_ms)).await?))
+    })?;
     let gap = (usage.known_since_ms > since_ms).then(|| match usage.has_history {
         true => format!("usage is recorded only since {}", words::time_ms(usage.known_since_ms)),
         false => format!(
@@ -66,7 +68,9 @@ pub fn usage(arguments: &UsageArguments, caller: &Caller<'_>) -> Result<(), Fail
     });
     let (columns, items) = match (arguments.by, idle_ms, &gap) {
         // A topic would look idle only because its use is not known.
-        (_, Some(_), Some(gap)) => return Err(Failure::runtime("history", format!("{gap}: give a shorter --idle"))),
+        (_, Some(_), Some(gap)) => {
+            return Err(Failure::runtime("history", format!("{gap}: give a shorter --idle")));
+        }
         (_, Some(_), None) => check_complete(&usage).map(|()| rows::idle(&usage))?,
         (By::Team, ..) => rows::by_team(&usage, &teams, sees_all),
         (By::Topic, ..) => rows::by_topic(&usage, sees_all),
@@ -79,7 +83,8 @@ pub fn usage(arguments: &UsageArguments, caller: &Caller<'_>) -> Result<(), Fail
 }
 
 fn check_complete(usage: &Usage) -> Result<(), Failure> {
-    let unknown = Vec::from_iter(usage.topics.iter().filter(|it| stored_bytes(it).is_none()).map(|it| &it.name));
+    let unknown =
+        Vec::from_iter(usage.topics.iter().filter(|it| stored_bytes(it).is_none()).map(|it| &it.name));
     let text = match (&usage.silent_brokers[..], &unknown[..]) {
         ([], []) => return Ok(()),
         ([], topics) => format!("these topics have partitions whose size is not known: {}", some_of(topics)),

@@ -22,6 +22,7 @@ const ELSEWHERE: &[(&str, &[&str])] = &[
     ("rules.rs", &["no-match", "rule"]),
     ("schema_commands", &["incompatible", "no-schema", "not-decoded", "schema", "schema-registry"]),
     ("storage_modes", &["switch-ended"]),
+    ("teams.rs", &["history", "team"]),
     ("terminal/src/cluster_failure.rs", &["cluster", "not-milena", "unanswered", "unsupported"]),
     ("nowhere: a test cannot keep them from a process alone", &["randomness", "signal", "threads"]),
 ];

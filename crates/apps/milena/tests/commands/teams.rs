@@ -87,12 +87,15 @@ fn an_export_reproduces_teams_and_the_topics_that_are_older_than_their_limits() 
         source.done(&words(line));
     }
     let exported = source.done(&["export"]);
-    let apply = |text: &str, options: &str| target.ask_with_input(&words(&format!("apply -{options}")), text.as_bytes());
+    let apply = |text: &str, options: &str| {
+        target.ask_with_input(&words(&format!("apply -{options}")), text.as_bytes())
+    };
     assert_eq!(apply(&exported, "").code, Some(0));
     assert_eq!(target.done(&["export"]), exported);
     assert_eq!(apply(&exported, " --dry-run").code, Some(0));
 
-    let wider = "teams:\n- {name: risk, limits: {partitions: 9}}\ntopics:\n- {name: risk.new, partitions: 4}\n";
+    let wider =
+        "teams:\n- {name: risk, limits: {partitions: 9}}\ntopics:\n- {name: risk.new, partitions: 4}\n";
     assert_eq!(apply(wider, "").code, Some(0), "a raised limit applies to the topics of the same file");
     assert_eq!(target.done(&words("team list -o name")), "risk\nshop\n");
     let wrong = apply("teams:\n- name: risk\n- {name: eu, prefix: risk.eu}\n", "");

@@ -109,7 +109,11 @@ fn no_topic_takes_the_directory_of_one_that_a_service_will_need() {
     let mut cluster = cluster();
     cluster.controller.settings.file_names_ignore_case = true;
     for name in ["__Consumer_Offsets", "_SCHEMAS", "__Cluster_metadata"] {
-        assert_eq!(code_of(create(&mut cluster, name, (1, 1), &[])), ErrorCode::InvalidTopicException, "{name}");
+        assert_eq!(
+            code_of(create(&mut cluster, name, (1, 1), &[])),
+            ErrorCode::InvalidTopicException,
+            "{name}"
+        );
     }
     create(&mut cluster, "__consumer_offsets", (1, 1), &[]).unwrap();
 }

@@ -93,7 +93,7 @@ impl Replica {
         self.control_records.replay(offset, record)?;
         match record {
             ControlRecord::Voters(_) => self.voters_appended(offset),
-            ControlRecord::LeaderChange(_) => {
+            ControlRecord::LeaderChange(_) | ControlRecord::KRaftVersion(_) => {
                 if let Some(is_given_up) = self.control_records.is_given_up(self.local.key.id) {
                     self.set_given_up(is_given_up);
                 }

@@ -124,3 +124,22 @@ fn a_static_voter_whose_leader_does_not_know_it_stands_no_more_even_after_a_snap
     again.at(60_000).ready();
     assert_eq!((state.is_given_up, again.replica.role()), (true, RoleName::Follower));
 }
+
+#[test]
+fn a_replica_that_the_first_leader_did_not_know_can_vote_once_the_quorum_is_dynamic() {
+    use protocol::records::k_raft_version_record::KRaftVersionRecord;
+    use protocol::records::leader_change_message::{LeaderChangeMessage, Voter};
+
+    let mut one = One::start(3, None, point(0, 0));
+    let voters = vec![Voter { voter_id: 2, ..Default::default() }];
+    let records = [
+        ControlRecord::LeaderChange(LeaderChangeMessage { leader_id: 2, voters, ..Default::default() }),
+        ControlRecord::KRaftVersion(KRaftVersionRecord { k_raft_version: 1, ..Default::default() }),
+    ];
+    for ((offset, record), is_given_up) in (0..).zip(&records).zip([true, false]) {
+        let effects = one
+            .on(|replica, _| replica.handle_control_record(Offset(offset), record).expect("a known version"));
+        let [.., ReplicaEffect::PersistElection { state, .. }] = &effects[..] else { panic!("{effects:?}") };
+        assert_eq!(state.is_given_up, is_given_up);
+    }
+}

@@ -12,7 +12,7 @@ use terminal::failure::Failure;
 use terminal::output::Value;
 use types::ErrorCode;
 
-use super::lockout;
+use super::{lockout, teams};
 use crate::cluster_file::kind::{Kind, entry, flag};
 use crate::cluster_file::node::Node;
 use crate::cluster_file::plan::{Action, Phase, Plan};
@@ -23,7 +23,7 @@ pub(super) const KIND: Kind = Kind {
     section: optional(
         "acls",
         Shape::List(&Shape::Object(FIELDS)),
-        "ACLs. Those that allow CLUSTER_ACTION, and those of the users of nodes and services, are never pruned.",
+        "ACLs. Those that allow CLUSTER_ACTION, and those of teams and of the users of nodes and services, are never pruned.",
     ),
     export: |session| Box::pin(export(session)),
     plan: |session, section, plan| Box::pin(compare(session, section, plan)),
@@ -76,8 +76,9 @@ async fn read(admin: &Admin) -> Result<Option<BTreeSet<Acl>>, Failure> {
 
 async fn export(session: &Session) -> Result<Option<Value>, Failure> {
     let Some(acls) = read(&session.admin).await? else { return Ok(None) };
+    let teams = teams::read(&session.admin).await?.unwrap_or_default();
     let mut entries = BTreeMap::<_, Vec<String>>::new();
-    for acl in acls {
+    for acl in acls.into_iter().filter(|acl| teams.granting(acl).is_none()) {
         let operation = acl.operation.name().to_ascii_lowercase().replace('_', "-");
         let rest = (acl.principal.clone(), Acl { operation: AclOperation::All, ..acl });
         entries.entry(rest).or_default().push(operation);
@@ -156,7 +157,8 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         }
         plan.show(Action::Create, subject(acl), Vec::new());
     }
-    let others = before.iter().filter(|acl| !wanted.contains_key(acl));
+    let teams = teams::read(admin).await?.unwrap_or_default();
+    let others = before.iter().filter(|acl| !wanted.contains_key(acl) && teams.granting(acl).is_none());
     let gone = BTreeSet::from_iter(
         others.filter(|acl| plan.prunes(&subject(acl), lockout::protection(acl))).cloned(),
     );

@@ -20,6 +20,7 @@ mod rules;
 mod schema_versions;
 mod schemas;
 mod settings;
+mod teams;
 mod topic_pruning;
 mod topic_requests;
 mod topics;
@@ -36,6 +37,8 @@ use super::shape::Field;
 /// In the order in which they are exported and applied. Topics precede settings, so that a topic has its own retention before the
 /// default becomes shorter.
 pub(super) const KINDS: &[Kind] = &[
+    teams::DEFAULTS,
+    teams::KIND,
     topics::KIND,
     settings::KIND,
     users::KIND,

@@ -118,7 +118,8 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
             changes.extend(change_of(plan, entry, layout, &present.unwrap_or_default()));
         }
     }
-    let rejected = topic_requests::send(admin, &changes, Effect::ValidateOnly).await?;
+    let mut rejected = topic_requests::send(admin, &changes, Effect::ValidateOnly).await?;
+    rejected.retain(|_, it| !plan.changes_limits || it.code() != ErrorCode::PolicyViolation.name());
     changes.retain(|change| !rejected.contains_key(change.name()));
     rejected.into_values().for_each(|failure| plan.reject(failure));
     for change in &changes {
