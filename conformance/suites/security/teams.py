@@ -198,7 +198,7 @@ def usage(tenants: Tenants) -> None:
 
 
 def write_rate(tenants: Tenants) -> None:
-    """the write rate holds within 10 % with even load, with one hot partition, and while the active controller's node is killed"""
+    """the write rate holds within 10 % with even load, with a hot partition, and while the active controller's node is killed"""
     tenants.milena(f"team create fast --members ann --write {RATE}B/s")
     tenants.topic("fast.even", 6)
     tenants.topic("fast.hot", 1)

@@ -1,6 +1,16 @@
 //! How far the mirrors of a link are behind their source, and what they wait for.
 
+use std::collections::BTreeSet;
+
+use client::ClientError;
+use client::admin::Admin;
 use client::admin::links::{DescribedMirror, LinkFinding, LinkState, MirrorPartition};
+
+/// The topics that links still copy.
+pub async fn running(admin: &Admin) -> Result<BTreeSet<String>, ClientError> {
+    let mirrors = admin.list_links().await?.into_iter().flat_map(|link| link.mirrors);
+    Ok(mirrors.filter(|it| it.state != LinkState::Stopped.code()).map(|it| it.topic).collect())
+}
 
 /// Brokers send a negative number for one that they do not know.
 pub fn known(number: i64) -> Option<i64> {

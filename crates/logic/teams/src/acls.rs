@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use security::acl::{Acl, AclOperation, PatternType, PermissionType, ResourceType, WILDCARD};
 
-use crate::reserved::SINK_GROUPS;
+use crate::reserved::{DEAD_LETTERS, SINK_GROUPS};
 use crate::{Access, Share, Team, Teams};
 
 impl Teams {
@@ -34,12 +34,15 @@ impl Teams {
 }
 
 /// The registry and Connect decide by the ACLs for topics, so these also cover subjects and connectors.
-fn of_member(prefix: &str, member: &str) -> [Acl; 4] {
+fn of_member(prefix: &str, member: &str) -> [Acl; 6] {
     let on = |resource_type, name: &str, operation| {
         allow(member, operation, (resource_type, PatternType::Prefixed, name))
     };
+    let [of_share_groups, of_jms] = DEAD_LETTERS.map(|start| format!("{start}{prefix}"));
     [
         on(ResourceType::Topic, prefix, AclOperation::All),
+        on(ResourceType::Topic, &of_share_groups, AclOperation::All),
+        on(ResourceType::Topic, &of_jms, AclOperation::All),
         on(ResourceType::Group, prefix, AclOperation::All),
         on(ResourceType::Group, &format!("{SINK_GROUPS}{prefix}"), AclOperation::All),
         // Not All, which would allow transactions without a timeout (KIP-939).

@@ -61,7 +61,7 @@ fn a_member_sees_of_other_teams_only_what_they_share() {
 #[test]
 fn each_acl_of_a_team_is_recognised_and_no_other() {
     let teams = two_teams();
-    assert_eq!([teams.acls_of("risk").len(), teams.acls_of("shop").len()], [4 + 4, 8 + 4]);
+    assert_eq!([teams.acls_of("risk").len(), teams.acls_of("shop").len()], [6 + 4, 12 + 4]);
     for acl in teams.acls_of("risk").into_iter().chain(teams.acls_of("shop")) {
         assert!(teams.granting(&acl).is_some(), "{acl:?}");
         let of_other = security::acl::Acl { principal: "User:eve".to_owned(), ..acl };
@@ -100,6 +100,9 @@ fn invalid_changes_are_rejected_with_their_reason() {
         ("new", Action::Create, "prefix=_", "access to __cluster_metadata"),
         ("new", Action::Create, "prefix=schema", "access to schema-registry"),
         ("new", Action::Create, "prefix=cluster", "access to connect-cluster"),
+        ("new", Action::Create, "prefix=dl", "dead-letter topics"),
+        ("new", Action::Create, "prefix=share.x", "dead letters of share groups"),
+        ("new", Action::Create, "prefix=_bus.x", "event buses"),
         ("new", Action::Create, "prefix=connect-x", "sink connectors"),
         ("risk", Action::Update, "member/User:*", "one user or group"),
         ("risk", Action::Update, "member/ann", "one user or group"),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use security::Identity;
 
-use crate::{Key, Limit, Limits, NO_TEAM, Share, Team, is_service_topic};
+use crate::{DEAD_LETTERS, Key, Limit, Limits, NO_TEAM, Share, Team, is_service_topic};
 
 /// All teams, and the defaults. Cheap to clone and to compare with a clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,8 +37,9 @@ impl Teams {
         self.by_name.values().map(AsRef::as_ref)
     }
 
-    /// The team whose prefix a topic, group or transactional id starts with.
+    /// The team whose prefix a topic, group or transactional id starts with, also after the beginning of a dead-letter topic.
     pub fn owner_of(&self, name: &str) -> Option<&Team> {
+        let name = DEAD_LETTERS.into_iter().find_map(|start| name.strip_prefix(start)).unwrap_or(name);
         let mut before = self.by_prefix.range::<str, _>((Bound::Unbounded, Bound::Included(name)));
         let (_, team) = before.next_back().filter(|(prefix, _)| name.starts_with(*prefix))?;
         self.get(team)

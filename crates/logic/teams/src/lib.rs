@@ -29,7 +29,7 @@ pub mod wire;
 pub use change::{Action, Change, TeamError};
 pub use directory::Teams;
 pub use limit::{Limit, Limits};
-pub use reserved::is_service_topic;
+pub use reserved::{DEAD_LETTERS, is_service_topic};
 pub use team::{Access, Key, Share, Team};
 
 /// The name of the entry with the default limits. Topics without an owner share one set of these limits.

@@ -45,6 +45,13 @@ impl Limit {
     /// The largest value. Sums of a few values cannot overflow.
     pub const MAX: i64 = 1 << 60;
 
+    /// Whether the value `new` allows less than `old`. `None` is no limit.
+    pub fn is_stricter(self, new: Option<i64>, old: Option<i64>) -> bool {
+        new.is_some_and(|new| {
+            old.is_none_or(|old| if self == Self::Replication { new > old } else { new < old })
+        })
+    }
+
     /// Its name in the metadata log, in commands and in messages.
     pub const fn name(self) -> &'static str {
         match self {

@@ -23,6 +23,16 @@ const GROUPS: [&str; 3] = ["amqp", "connect-cluster", "schema-registry"];
 /// The beginning of the consumer group of a sink connector, before the connector's name.
 pub(crate) const SINK_GROUPS: &str = "connect-";
 
+/// The beginnings of dead-letter topics, before the name of a share group or a JMS destination. They belong to that name's team.
+pub const DEAD_LETTERS: [&str; 2] = ["dlq.share.", "dlq."];
+
+/// The beginnings of names that follow from other names.
+const FAMILIES: [(&str, &str); 3] = [
+    (SINK_GROUPS, "the groups of sink connectors"),
+    ("dlq.", "dead-letter topics"),
+    ("_bus.", "event buses"),
+];
+
 /// Whether brokers or one of Milena's services keep their state in this topic.
 pub fn is_service_topic(name: &str) -> bool {
     TOPICS.contains(&name)
@@ -32,6 +42,12 @@ pub fn is_service_topic(name: &str) -> bool {
 pub(crate) fn covered_by(prefix: &str) -> Option<&'static str> {
     let sinks = format!("{SINK_GROUPS}{prefix}");
     let name = TOPICS.into_iter().chain(GROUPS).find(|name| name.starts_with(prefix));
+    let overlap = |one: &str, other: &str| one.starts_with(other) || other.starts_with(one);
+    let [of_share_groups, of_jms] = DEAD_LETTERS;
     name.or_else(|| GROUPS.into_iter().find(|name| name.starts_with(&sinks)))
-        .or_else(|| prefix.starts_with(SINK_GROUPS).then_some("the groups of sink connectors"))
+        .or_else(|| FAMILIES.into_iter().find(|(start, _)| overlap(start, prefix)).map(|(_, what)| what))
+        .or_else(|| {
+            overlap(of_share_groups, &format!("{of_jms}{prefix}"))
+                .then_some("the dead letters of share groups")
+        })
 }

@@ -26,6 +26,8 @@ const COPIED: &[&str] = &[
     "delegation.token.max.",
     "delete.topic.enable",
     "leader.imbalance.",
+    "log.cleanup.policy",
+    "log.retention.",
     "milena.audit.topic",
     "milena.balance.",
     "milena.topic.storage.default",

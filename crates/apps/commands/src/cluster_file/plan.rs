@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
 
 use client::admin::{ConfigChange, ConfigResource};
+use teams::Teams;
 use terminal::failure::Failure;
 
 use super::node::Node;
@@ -82,8 +83,8 @@ pub(super) struct Plan<'a> {
     pub(super) config_changes: BTreeMap<ConfigResource, Vec<ConfigChange>>,
     /// What stays as it is although the file may differ, by the reason.
     pub(super) notes: BTreeMap<&'static str, Vec<String>>,
-    /// Whether teams or limits change. The cluster can only validate topics against its present limits.
-    pub(super) changes_limits: bool,
+    /// The teams now, and while the other sections are applied; `None` if they do not change.
+    pub(super) teams: Option<[Teams; 2]>,
     lines: BTreeMap<String, usize>,
 }
 
@@ -101,7 +102,7 @@ impl<'a> Plan<'a> {
             risks,
             config_changes,
             notes,
-            changes_limits: false,
+            teams: None,
             lines,
         }
     }

@@ -57,6 +57,7 @@ fn mistakes_change_nothing() {
     node.done(&words("topic create risk.old --config retention.ms=-1"));
     let created = node.ask(&words("team create risk --max-retention 1d"));
     assert!(created.err.contains("risk.old keeps records forever"), "{created:?}");
+    assert!(node.ask(&["doctor"]).out.contains("for longer than their team's limit"));
     for (line, reason) in [
         ("team create risk", "already exists"),
         ("team create eu --prefix risk.eu", "overlaps"),
@@ -98,6 +99,13 @@ fn an_export_reproduces_teams_and_the_topics_that_are_older_than_their_limits() 
         "teams:\n- {name: risk, limits: {partitions: 9}}\ntopics:\n- {name: risk.new, partitions: 4}\n";
     assert_eq!(apply(wider, "").code, Some(0), "a raised limit applies to the topics of the same file");
     assert_eq!(target.done(&words("team list -o name")), "risk\nshop\n");
+    let over = apply(
+        "teams:\n- {name: shop, limits: {read: 2MB/s}}\ntopics:\n- {name: risk.more, partitions: 1}\n",
+        "",
+    );
+    assert!(over.err.contains("limit partitions of team risk") && over.out.is_empty(), "{over:?}");
+    assert_eq!(apply("limits: {read: unlimited}\n", "").code, Some(0));
+    assert_eq!(target.answer(&words("team describe shop"))["limits"]["read"], json!(null));
     let wrong = apply("teams:\n- name: risk\n- {name: eu, prefix: risk.eu}\n", "");
     assert!(wrong.err.contains(":3") && wrong.err.contains("overlaps"), "{wrong:?}");
     assert_eq!(apply("teams:\n- name: risk\n", " --prune").code, Some(0));

@@ -108,8 +108,10 @@ impl Controller {
         if id <= Uuid::METADATA_TOPIC || !(0..i32::MAX / 2).contains(&epoch.0) {
             return Err(invalid("the topic id is reserved, or the leader epoch is out of range"));
         }
+        let mut budget = self.partition_budget();
+        budget.teams.iter_mut().for_each(|teams| teams.is_restore = true);
         let Decision { mut records, response, .. } =
-            self.decide_create_topics(&[self.restored_topic(topic, id)], false, &mut |_| Ok(()), random)?;
+            self.create_within(budget, &[self.restored_topic(topic, id)], &mut |_| Ok(()), random)?;
         response.into_iter().try_for_each(|outcome| outcome.result.map(drop))?;
         for record in &mut records {
             match record {

@@ -18,11 +18,13 @@ pub(crate) struct TeamBudget<'a> {
     controller: &'a Controller,
     /// The partitions of each team that the request has added to, including those additions.
     counts: BTreeMap<&'a str, usize>,
+    /// A restored topic starts without a retention, which would delete its old records at once.
+    pub(crate) is_restore: bool,
 }
 
 impl<'a> TeamBudget<'a> {
     pub(crate) fn new(controller: &'a Controller) -> Self {
-        Self { controller, counts: BTreeMap::new() }
+        Self { controller, counts: BTreeMap::new(), is_restore: false }
     }
 
     /// Checks the replication factor and the retention of a new topic.
@@ -33,6 +35,9 @@ impl<'a> TeamBudget<'a> {
         settings: &TopicOverrides,
     ) -> Result<(), ControllerError> {
         self.controller.check_replication(topic, factor)?;
+        if self.is_restore {
+            return Ok(());
+        }
         self.controller.check_retention(topic, None, &|| self.controller.topic_layers().resolve(settings))
     }
 

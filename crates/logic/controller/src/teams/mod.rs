@@ -20,7 +20,7 @@ use protocol::link_codes::LinkState;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
 use security::acl::Acl;
-use teams::{Action, Change, Key, Teams};
+use teams::{Action, Change, Key, Limit, Teams};
 
 pub(crate) use self::limits::TeamBudget;
 use crate::batch_records::BatchRecords;
@@ -68,8 +68,11 @@ impl Controller {
             unwanted.extend(before.acls_of(name).into_iter().filter(|acl| after.granting(acl).is_none()));
         }
         let is_new = |name: &str| before.get(name).is_none();
-        let has_new_limits =
-            |name: &str| after.get(name).is_some() && after.limits(name) != before.limits(name);
+        let has_new_limits = |name: &str| {
+            let is_stricter =
+                |it: &Limit| it.is_stricter(after.limits(name).get(*it), before.limits(name).get(*it));
+            after.get(name).is_some() && Limit::ALL.iter().any(is_stricter)
+        };
         if after.changed_since(before).any(|name| is_new(name) || has_new_limits(name)) {
             self.check_nodes_know_teams()?;
         }

@@ -80,7 +80,7 @@ fn acls_follow_members_and_shares_and_go_only_with_them() {
         "prefix=risk. share/risk.a/shop/read= share/risk.a/ads/read=",
     )
     .unwrap();
-    assert_eq!(acls(&cluster), 4 + 4 + 2);
+    assert_eq!(acls(&cluster), 6 + 6 + 2);
     let deleted = cluster.controller.decide_delete_acls(&[AclFilter::EVERY]).unwrap();
     assert_eq!(
         (deleted.records.len(), code_of(deleted.response[0].clone())),
@@ -88,7 +88,7 @@ fn acls_follow_members_and_shares_and_go_only_with_them() {
     );
     cluster.fail_over();
     alter(&mut cluster, "shop", Action::Update, "member/User:bob").unwrap();
-    assert_eq!(acls(&cluster), 4 + 2, "bob still reads risk.a as a member of ads");
+    assert_eq!(acls(&cluster), 6 + 2, "bob still reads risk.a as a member of ads");
     alter(&mut cluster, "ads", Action::Delete, "").unwrap();
     assert_eq!(acls(&cluster), 0);
 }
@@ -100,7 +100,7 @@ fn a_node_that_would_ignore_limits_stops_new_ones_but_not_their_removal() {
     cluster.register(NodeId(4));
     let error = alter(&mut cluster, NO_TEAM, Action::Update, "partitions=1").unwrap_err();
     assert!(error.to_string().contains("broker 4"), "{error}");
-    alter(&mut cluster, "risk", Action::Update, "member/User:ann").unwrap();
+    alter(&mut cluster, "risk", Action::Update, "member/User:ann storage=6").unwrap();
     alter(&mut cluster, "risk", Action::Delete, "").unwrap();
 }
 
@@ -135,6 +135,16 @@ fn replication_cannot_go_below_the_limit() {
         let asked = Reassignment { topic: "risk.old".to_owned(), partition: PartitionIndex(0), replicas };
         assert_eq!(code_of(cluster.controller.decide_reassign(&[asked], true).response.remove(0)), code);
     }
+}
+
+#[test]
+fn dead_letter_topics_count_for_their_team() {
+    let mut cluster = cluster();
+    alter(&mut cluster, "risk", Action::Create, "prefix=risk. partitions=3").unwrap();
+    for name in ["dlq.share.risk.workers", "dlq.risk.jobs", "risk.jobs", "dlq.other"] {
+        create(&mut cluster, name, (1, 1), &[]).unwrap();
+    }
+    assert_eq!(code_of(create(&mut cluster, "dlq.risk.more", (1, 1), &[])), ErrorCode::PolicyViolation);
 }
 
 #[test]

@@ -98,7 +98,12 @@ impl TopicsImage {
     /// The topics to which the limits of a team apply, by name.
     pub fn held_by<'a>(&'a self, teams: &'a Teams, team: &'a str) -> impl Iterator<Item = &'a TopicImage> {
         let prefix = teams.get(team).map_or("", Team::prefix);
-        let named = self.by_name.iter_from(prefix).take_while(move |(name, _)| name.starts_with(prefix));
+        let starts =
+            [""].into_iter().chain(teams::DEAD_LETTERS.into_iter().filter(move |_| !prefix.is_empty()));
+        let named = starts.flat_map(move |start| {
+            let start = format!("{start}{prefix}");
+            self.by_name.iter_from(start.as_str()).take_while(move |(name, _)| name.starts_with(&start))
+        });
         let held = named.filter(move |(name, _)| teams.holder_of(name) == Some(team));
         held.filter_map(|(_, id)| self.by_id(*id).map(AsRef::as_ref))
     }

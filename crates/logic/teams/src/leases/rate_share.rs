@@ -29,7 +29,10 @@ pub struct RateShare {
 
 /// The place of a request in the queue.
 #[derive(Clone, Copy, Debug)]
-pub struct Ticket(f64);
+pub struct Ticket {
+    ahead: f64,
+    bytes: f64,
+}
 
 impl RateShare {
     /// An equal share among `brokers`, until the first lease.
@@ -72,7 +75,7 @@ impl RateShare {
     /// Queues a request. It may proceed once the earlier ones are paid for, so that no request is too large.
     pub fn take(&mut self, bytes: usize, now: Duration) -> Ticket {
         self.earn(0.0, now);
-        let ticket = Ticket(self.taken);
+        let ticket = Ticket { ahead: self.taken, bytes: bytes as f64 };
         self.has_waited |= self.earned < self.taken;
         self.taken += bytes as f64;
         ticket
@@ -81,7 +84,12 @@ impl RateShare {
     /// How long a request still has to wait if the share does not change; zero if it may proceed.
     pub fn wait(&mut self, ticket: Ticket, now: Duration) -> Duration {
         self.earn(0.0, now);
-        time_for(ticket.0 - self.earned, self.share)
+        time_for(ticket.ahead - self.earned, self.share)
+    }
+
+    /// Removes the first waiting request from the queue, so that the later ones move up.
+    pub fn cancel(&mut self, ticket: Ticket, now: Duration) {
+        self.earn(ticket.bytes, now);
     }
 
     /// How long the queue takes even if this broker gets the whole limit. A client loses nothing by pausing for that long.

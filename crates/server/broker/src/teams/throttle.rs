@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use net::ConnectionContext;
 use smallvec::SmallVec;
-use teams::leases::Ticket;
+use teams::leases::{RateShare, Ticket};
 use tokio::time::sleep;
 
 use super::{Charge, Direction, HOLD_MAX, Meter, TeamLimits};
@@ -60,17 +60,27 @@ impl TeamLimits {
         throttle
     }
 
-    /// Holds a request until its turn. Returns how long the client should pause after the response.
-    pub async fn wait(&self, Throttle { direction, turns, mut pause }: Throttle) -> Duration {
-        let began = self.now();
+    /// Holds a request until its turn. Returns how long the client should pause after the response, and whether to reject the request.
+    ///
+    /// A request that is held for too long is rejected if it `can_be_retried`. Otherwise it proceeds, and its connection pays afterwards.
+    pub async fn wait(&self, throttle: Throttle, can_be_retried: bool) -> (Duration, bool) {
+        let Throttle { direction, turns, mut pause } = throttle;
+        let (began, mut is_rejected) = (self.now(), false);
         for (meter, ticket) in turns {
             loop {
                 let now = self.now();
-                let look =
-                    |rate: &mut teams::leases::RateShare| (rate.wait(ticket, now), rate.throttle_time());
+                let is_overdue = now >= began + HOLD_MAX;
+                let look = |rate: &mut RateShare| {
+                    let wait = rate.wait(ticket, now);
+                    if can_be_retried && is_overdue && !wait.is_zero() {
+                        rate.cancel(ticket, now);
+                        is_rejected = true;
+                        return (Duration::ZERO, Duration::ZERO);
+                    }
+                    (wait, rate.throttle_time())
+                };
                 let (wait, queue) = meter.shares.lock().rate(direction).map(look).unwrap_or_default();
-                if wait.is_zero() || now >= began + HOLD_MAX || self.is_released.load(Relaxed) {
-                    // A request that is held for too long proceeds, and its connection pays afterwards.
+                if wait.is_zero() || is_overdue || self.is_released.load(Relaxed) {
                     pause = pause.max(queue).max(wait);
                     meter.delayed_ms[direction as usize].fetch_add((now - began).as_millis() as u64, Relaxed);
                     break;
@@ -78,7 +88,7 @@ impl TeamLimits {
                 sleep(wait.min(LOOK_INTERVAL)).await;
             }
         }
-        pause
+        (pause, is_rejected)
     }
 
     /// The most bytes that a client should get in one response from these partitions; `None` if it has no read limit.

@@ -64,6 +64,10 @@ impl Usage {
         let Some(since_ms) = since_ms else { return Ok(response) };
         let history = self.read_history(since_ms).await?;
         response.has_history = history.is_some();
+        if history.is_none() {
+            // Only they know what they have counted.
+            response.silent_brokers.extend(image.cluster.brokers().filter(|it| it.fenced).map(|it| it.id.0));
+        }
         let in_memory_ms = answers.iter().flatten().map(|it| it.known_since_ms).max().unwrap_or(i64::MAX);
         let (mut summary, saved_ms) = history.unwrap_or((Summary::since(since_ms), i64::MAX));
         response.known_since_ms = saved_ms.min(in_memory_ms);

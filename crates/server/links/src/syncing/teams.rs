@@ -55,7 +55,7 @@ impl Round<'_> {
         let mut pending = Vec::from_iter(owners.chain(earlier));
         while let Some(team) = pending.pop() {
             if !wanted.contains_key(team.name()) {
-                let obstacle = self.obstacle(source, team, image.teams.get(team.name()).is_none_or(is_copy));
+                let obstacle = self.obstacle(source, team, (&image.teams, &is_copy));
                 // The readers of its topics have to fail over with them.
                 pending.extend(
                     team.shares().filter(|_| obstacle.is_none()).filter_map(|it| source.get(it.team)),
@@ -65,8 +65,12 @@ impl Round<'_> {
         }
         let is_copied = |name: &str| wanted.get(name).is_some_and(|(_, obstacle)| obstacle.is_none());
         let copies = wanted.values().filter(|(team, _)| is_copied(team.name()));
-        let mut changes = Vec::from_iter(copies.map(|(team, _)| copy(source, team, &id, &is_copied)));
+        let mut changes =
+            Vec::from_iter(copies.map(|(team, _)| copy((source, &image.teams), team, &id, &is_copied)));
         changes.retain(|change| image.teams.get(&change.team).is_none_or(|own| own.as_change() != *change));
+        // A copy that can no longer be updated still loses the permissions that the source revokes.
+        let stale = image.teams.iter().filter(|own| is_copy(own) && !is_copied(own.name()));
+        changes.extend(stale.filter_map(|own| revocations(source.get(own.name())?, own)));
         // The applications of promoted topics keep their permissions.
         let is_promoted =
             |team: &Team| owns(team, &|state| matches!(state, LinkState::Stopping | LinkState::Stopped));
@@ -85,11 +89,25 @@ impl Round<'_> {
         changes
     }
 
-    fn obstacle(&self, source: &Teams, team: &Team, is_name_free: bool) -> Option<&'static str> {
+    fn obstacle(
+        &self,
+        source: &Teams,
+        team: &Team,
+        (own, is_copy): (&Teams, &dyn Fn(&Team) -> bool),
+    ) -> Option<&'static str> {
+        let overlaps = |other: &Team| {
+            let (one, two) = (team.prefix(), other.prefix());
+            other.name() != NO_TEAM && (one.starts_with(two) || two.starts_with(one))
+        };
         let acls = source.acls_of(team.name());
         let mut of_topics = acls.iter().filter(|acl| acl.resource_type == ResourceType::Topic);
         match () {
-            () if !is_name_free => Some("this cluster has its own team with that name"),
+            () if !own.get(team.name()).is_none_or(is_copy) => {
+                Some("this cluster has its own team with that name")
+            }
+            () if own.iter().any(|other| overlaps(other) && !is_copy(other)) => {
+                Some("its prefix overlaps that of a team of this cluster")
+            }
             () if !acls.is_empty() && !self.links.surroundings.has_authorizer => {
                 Some("this cluster has no authorizer")
             }
@@ -101,15 +119,31 @@ impl Round<'_> {
     }
 }
 
+/// Removes the members and shared topics that the `source` team no longer has.
+fn revocations(source: &Team, own: &Team) -> Option<Change> {
+    let is_revoked = |key: &&String| {
+        matches!(Key::parse(key), Some(Key::Member(_) | Key::Share(_)))
+            && !source.settings().contains_key(*key)
+    };
+    let settings = Vec::from_iter(own.settings().keys().filter(is_revoked).map(|key| (key.clone(), None)));
+    (!settings.is_empty()).then(|| Change { settings, ..Change::new(own.name(), Action::Update) })
+}
+
 /// A team as this cluster gets it. The source's defaults become its own limits, because this cluster has other defaults.
-fn copy(source: &Teams, team: &Team, link: &str, is_copied: &dyn Fn(&str) -> bool) -> Change {
+fn copy(
+    (source, own): (&Teams, &Teams),
+    team: &Team,
+    link: &str,
+    is_copied: &dyn Fn(&str) -> bool,
+) -> Change {
     let mut settings = team.settings().clone();
     settings.retain(|key, _| match Key::parse(key) {
         Some(Key::Share(share)) => is_copied(share.team),
         known => known.is_some(),
     });
     for limit in Limit::ALL {
-        let value = source.limits(team.name()).get(limit);
+        let instead_of_default = own.limits(NO_TEAM).get(limit).map(|_| Limit::UNLIMITED);
+        let value = source.limits(team.name()).get(limit).or(instead_of_default);
         settings.extend(value.map(|value| (Key::Limit(limit).to_string(), value.to_string())));
     }
     settings.insert(Key::Link.to_string(), link.to_owned());

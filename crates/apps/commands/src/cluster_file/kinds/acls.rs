@@ -146,7 +146,13 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         }
         return Ok(());
     };
-    let new = Vec::from_iter(wanted.keys().filter(|acl| !before.contains(acl)).cloned());
+    let [now, then] = match plan.teams.clone() {
+        Some(teams) => teams,
+        None => teams::read(admin).await?.map(|it| [it.clone(), it]).unwrap_or_default(),
+    };
+    let stays =
+        |acl: &Acl| before.contains(acl) && (now.granting(acl).is_none() || then.granting(acl).is_some());
+    let new = Vec::from_iter(wanted.keys().filter(|acl| !stays(acl)).cloned());
     for acl in &new {
         let name = &acl.resource_name;
         if name.contains('*') && (name != WILDCARD || acl.pattern_type == PatternType::Prefixed) {
@@ -157,8 +163,8 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         }
         plan.show(Action::Create, subject(acl), Vec::new());
     }
-    let teams = teams::read(admin).await?.unwrap_or_default();
-    let others = before.iter().filter(|acl| !wanted.contains_key(acl) && teams.granting(acl).is_none());
+    let is_of_team = |acl: &Acl| now.granting(acl).or(then.granting(acl)).is_some();
+    let others = before.iter().filter(|acl| !wanted.contains_key(acl) && !is_of_team(acl));
     let gone = BTreeSet::from_iter(
         others.filter(|acl| plan.prunes(&subject(acl), lockout::protection(acl))).cloned(),
     );

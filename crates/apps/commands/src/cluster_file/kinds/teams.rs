@@ -115,26 +115,26 @@ fn limits(team: &Team) -> Value {
     entry(&Vec::from_iter(LIMITS.iter().zip(Limit::ALL).map(|(field, limit)| (field.name, value(limit)))))
 }
 
-/// The settings that an entry asks for. `entry` is `None` for the defaults.
-fn wanted(entry: Option<&Node>, limits: Option<&Node>) -> Result<BTreeMap<String, String>, Failure> {
+/// The settings that an entry asks for. `entry` is `None` for the defaults. A limit without a value is to be removed.
+fn wanted(entry: Option<&Node>, limits: Option<&Node>) -> Result<BTreeMap<String, Option<String>>, Failure> {
     let mut settings = BTreeMap::new();
     for (field, limit) in LIMITS.iter().zip(Limit::ALL) {
         let Some(node) = limits.and_then(|it| it.get(field.name)) else { continue };
         let value = parse_limit(limit, node.as_text().unwrap_or_default()).map_err(|it| node.mistake(it))?;
         let value = value.filter(|value| entry.is_some() || *value != Limit::UNLIMITED);
-        settings.extend(value.map(|value| (Key::Limit(limit).to_string(), value.to_string())));
+        settings.insert(Key::Limit(limit).to_string(), value.map(|value| value.to_string()));
     }
     let Some(entry) = entry else { return Ok(settings) };
-    settings.extend(entry.text("prefix").map(|prefix| (Key::Prefix.to_string(), prefix.to_owned())));
+    settings.extend(entry.text("prefix").map(|prefix| (Key::Prefix.to_string(), Some(prefix.to_owned()))));
     for node in entry.items("members") {
         let member =
             principal::parse_trimmed(node.as_text().unwrap_or_default()).map_err(|it| node.mistake(it))?;
-        settings.insert(Key::Member(&member).to_string(), String::new());
+        settings.insert(Key::Member(&member).to_string(), Some(String::new()));
     }
     for node in entry.items("shares") {
         let access = if node.text("access") == Some("write") { Access::Write } else { Access::Read };
         let share = Share { topic: node.name("topic"), team: node.name("with"), access };
-        settings.insert(Key::Share(share).to_string(), String::new());
+        settings.insert(Key::Share(share).to_string(), Some(String::new()));
     }
     Ok(settings)
 }
@@ -161,9 +161,10 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
             other => plan.mistakes.extend(other.err()),
         }
     }
-    for name in before.iter().map(Team::name).filter(|name| *name != NO_TEAM && chosen.get("teams").is_some())
-    {
-        if !plan.has(&subject(name)) && plan.prunes(&subject(name), None) {
+    for team in before.iter().filter(|team| team.name() != NO_TEAM && chosen.get("teams").is_some()) {
+        let (name, protection) =
+            (team.name(), team.get(Key::Link).map(|_| "copied by a link, and not pruned"));
+        if !plan.has(&subject(name)) && plan.prunes(&subject(name), protection) {
             plan.show(Action::Delete, subject(name), Vec::new());
             changes.push(Change::new(name, teams::Action::Delete));
         }
@@ -176,18 +177,9 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         entries.iter().find(|it| it.name("name") == team).unwrap_or(section).mistake(&error)
     })?;
     admin.alter_teams(&requests(&before, &after).swap_remove(0), Effect::ValidateOnly).await?;
-    let mut between = after.clone();
-    for (name, limit) in after.iter().flat_map(|team| OF_TOPICS.map(|limit| (team.name(), limit))) {
-        let [old, new] = [&before, &after].map(|it| it.limits(name).get(limit));
-        let old = old.filter(|_| name == NO_TEAM || before.get(name).is_some());
-        let is_lowered = new.is_some_and(|new| {
-            old.is_none_or(|old| if limit == Limit::Replication { new > old } else { new < old })
-        });
-        if is_lowered && chosen.get("topics").is_some() {
-            between.set(name, limit.name(), Some(&old.unwrap_or(Limit::UNLIMITED).to_string()));
-        }
-    }
-    plan.changes_limits = true;
+    let between =
+        if chosen.get("topics").is_some() { not_yet_lowered(&before, &after) } else { after.clone() };
+    plan.teams = Some([before.clone(), between.clone()]);
     for (phase, from, to) in [(Phase::Change, before, between.clone()), (Phase::Removal, between, after)] {
         let send = async move {
             for request in requests(&from, &to).iter().filter(|it| !it.is_empty()) {
@@ -204,6 +196,22 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
     Ok(())
 }
 
+/// `after`, with the earlier limits on topics where those allow more. It differs only in settings that the next run would also change.
+fn not_yet_lowered(before: &Teams, after: &Teams) -> Teams {
+    let mut between = after.clone();
+    for (team, limit) in after.iter().flat_map(|team| OF_TOPICS.map(|limit| (team, limit))) {
+        let (name, earlier) = (team.name(), before.get(team.name()));
+        let old = earlier.and_then(|_| before.limits(name).get(limit));
+        if limit.is_stricter(after.limits(name).get(limit), old) {
+            let own = earlier.and_then(|it| it.own_limit(limit));
+            let has_own = name != NO_TEAM && team.own_limit(limit).is_some();
+            let value = if has_own { Some(old.unwrap_or(Limit::UNLIMITED)) } else { own };
+            between.set(name, limit.name(), value.map(|it| it.to_string()).as_deref());
+        }
+    }
+    between
+}
+
 fn subject(team: &str) -> String {
     if team == NO_TEAM { "default limits".to_owned() } else { format!("team {team}") }
 }
@@ -213,11 +221,11 @@ fn change(
     plan: &mut Plan<'_>,
     teams: &Teams,
     name: &str,
-    mut settings: BTreeMap<String, String>,
+    mut settings: BTreeMap<String, Option<String>>,
 ) -> Option<Change> {
     let (present, is_new) = (teams.get(name), name != NO_TEAM && teams.get(name).is_none());
     if is_new {
-        settings.entry(Key::Prefix.to_string()).or_insert_with(|| format!("{name}."));
+        settings.entry(Key::Prefix.to_string()).or_insert_with(|| Some(format!("{name}.")));
     }
     let mut change = Change::new(name, if is_new { teams::Action::Create } else { teams::Action::Update });
     for key in
@@ -229,9 +237,7 @@ fn change(
         }
     }
     let old = |key: &str| present.and_then(|team| team.settings().get(key)).map(String::as_str);
-    change.settings.extend(
-        settings.into_iter().filter(|(key, new)| old(key) != Some(new)).map(|(key, new)| (key, Some(new))),
-    );
+    change.settings.extend(settings.into_iter().filter(|(key, new)| old(key) != new.as_deref()));
     let line = |(key, new): &(String, Option<String>)| match (Key::parse(key), new) {
         (Some(Key::Member(_) | Key::Share(_)), _) => {
             format!("{} {}", if new.is_some() { '+' } else { '-' }, key.replace('/', " "))

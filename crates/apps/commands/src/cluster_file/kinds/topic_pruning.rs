@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use client::admin::Admin;
-use client::admin::links::LinkState;
 use operations::caller::Caller;
-use operations::{loss, refusals};
+use operations::{loss, mirrors, refusals};
 use terminal::failure::Failure;
 use terminal::output::words;
 
@@ -26,12 +25,6 @@ const OWNED_ENDS: [&str; 5] = [
     ".internal",
 ];
 
-/// The topics that links still copy.
-pub(super) async fn mirrors(admin: &Admin) -> Result<BTreeSet<String>, Failure> {
-    let mirrors = admin.list_links().await?.into_iter().flat_map(|link| link.mirrors);
-    Ok(mirrors.filter(|it| it.state != LinkState::Stopped.code()).map(|it| it.topic).collect())
-}
-
 /// Plans the deletion of those `existing` topics that the file does not have.
 pub(super) async fn prune<'a>(
     admin: &'a Admin,
@@ -39,8 +32,11 @@ pub(super) async fn prune<'a>(
     plan: &mut Plan<'a>,
 ) -> Result<(), Failure> {
     existing.retain(|name| !is_of_services(name) && !plan.has(&configs::subject(&resource(name))));
-    let mirrors =
-        if plan.may_prune() && !existing.is_empty() { mirrors(admin).await? } else { BTreeSet::new() };
+    let mirrors = if plan.may_prune() && !existing.is_empty() {
+        mirrors::running(admin).await?
+    } else {
+        BTreeSet::new()
+    };
     let used = used_by_buses(plan.document);
     existing.retain(|name| {
         let is_owned = name.starts_with('_')

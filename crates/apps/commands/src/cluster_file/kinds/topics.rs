@@ -61,7 +61,7 @@ async fn layouts(admin: &Admin) -> Result<BTreeMap<String, Layout>, Failure> {
 async fn export(session: &Session) -> Result<Option<Value>, Failure> {
     let admin = &session.admin;
     Session::expect_all_topics(admin).await?;
-    let (mut layouts, mirrors) = (layouts(admin).await?, topic_pruning::mirrors(admin).await?);
+    let (mut layouts, mirrors) = (layouts(admin).await?, operations::mirrors::running(admin).await?);
     layouts.retain(|name, _| !is_of_services(name) && !mirrors.contains(name));
     if !mirrors.is_empty() {
         warn(format!("the mirrors of cluster links are not exported: {}", some_of(&mirrors)));
@@ -119,7 +119,15 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         }
     }
     let mut rejected = topic_requests::send(admin, &changes, Effect::ValidateOnly).await?;
-    rejected.retain(|_, it| !plan.changes_limits || it.code() != ErrorCode::PolicyViolation.name());
+    // The cluster can only validate a topic against its present limits.
+    let gets_other_limits = |name: &str| {
+        plan.teams.as_ref().is_some_and(|teams| {
+            let [now, then] =
+                teams.each_ref().map(|it| it.holder_of(name).map(|team| (team, it.limits(team))));
+            now != then && now.is_some_and(|(_, limits)| limits != Default::default())
+        })
+    };
+    rejected.retain(|name, it| it.code() != ErrorCode::PolicyViolation.name() || !gets_other_limits(name));
     changes.retain(|change| !rejected.contains_key(change.name()));
     rejected.into_values().for_each(|failure| plan.reject(failure));
     for change in &changes {

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use broker::produce::ProduceEntry;
 use broker::teams::{Direction, NoRoom, TeamLimits, Throttle};
+use record::BatchHeader;
 use tokio::time::Instant;
 use types::ErrorCode;
 
@@ -32,7 +34,20 @@ impl Call<'_> {
 
     /// Waits for the rate and for leases, and rejects the entries without room. Returns how long the client should pause afterwards.
     pub(super) async fn await_limits(&mut self, limits: &TeamLimits, held: Held) -> Duration {
-        let (arrived, pause) = (Instant::now(), limits.wait(held.throttle).await);
+        // Only the retries of an idempotent producer keep the order of its records.
+        let is_idempotent = |entry: &ProduceEntry| {
+            BatchHeader::parse(&entry.records).is_ok_and(|header| header.producer_id.0 >= 0)
+        };
+        let (arrived, can_be_retried) =
+            (Instant::now(), self.acks != 0 && self.entries.iter().all(is_idempotent));
+        let (pause, is_rejected) = limits.wait(held.throttle, can_be_retried).await;
+        if is_rejected {
+            let message = Some("the team is over its write limit".to_owned());
+            let refusal =
+                |_| Some(Refusal { message: message.clone(), ..ErrorCode::NotEnoughReplicas.into() });
+            self.refuse_entries((0..self.entries.len()).map(refusal).collect());
+            return pause;
+        }
         let mut refusals = Vec::from_iter((0..held.reserved).map(|_| None));
         for (_, charge) in &self.charges[held.reserved..] {
             refusals.push(limits.reserve_until(charge, arrived).await.err().map(refusal));
