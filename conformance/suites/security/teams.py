@@ -97,7 +97,7 @@ def run(world: Any) -> None:
         for line in search(r"(?s)## Create teams\s+```sh\n(.*?)```", page)[1].splitlines():
             tenants.milena(line.removeprefix("milena "))
         tenants.await_brokers()
-        play([ownership, sharing, topic_limits, storage, usage, write_rate, read_rate], tenants)
+        play([ownership, sharing, topic_limits, storage, usage, short_connections, write_rate, read_rate], tenants)
 
 
 def ownership(tenants: Tenants) -> None:
@@ -195,6 +195,18 @@ def usage(tenants: Tenants) -> None:
         node.start()
         until(lambda: tenants.attempt(f"cluster can-restart {node.node_id % 3 + 1}")[0] == 0, "all replicas in sync")
     guaranteed([before, counted()], [[size, size]] * 2, "the bytes written and read, before and after the restarts")
+
+
+def short_connections(tenants: Tenants) -> None:
+    """producers that write once and disconnect cannot exceed the write rate"""
+    tenants.milena("team create cron --members ann --write 100kB/s")
+    tenants.topic("cron.runs", 1)
+    (file := tenants.cluster.scratch / "run").write_bytes(b"x" * 300_000 + b"\n")
+    login = ["-b", tenants.servers(), "--command-config", tenants.settings("ann")]
+    began = time.monotonic()
+    runs = [processes.start([brokers.Milena.binary(), "produce", "cron.runs", file, *login]) for _ in range(6)]
+    equal(([run.wait(SECONDS) for run in runs], tenants.records("cron.runs", 1)), ([0] * 6, 6), "exit codes and records")
+    true(time.monotonic() - began > 0.9 * 15, "the last record has not waited for the five before it")
 
 
 def write_rate(tenants: Tenants) -> None:

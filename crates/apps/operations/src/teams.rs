@@ -7,6 +7,7 @@ use teams::{Limit, NO_TEAM, Teams};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
 
+use crate::acls::principal;
 use crate::arguments::value;
 
 /// The name in tables for what belongs to no team. No team can have it.
@@ -28,7 +29,9 @@ pub fn parse_limit(limit: Limit, typed: &str) -> Result<Option<i64>, String> {
             (duration::parse_with_unit(typed)?.as_millis().try_into().ok(), "a duration such as 30d")
         }
         Limit::Write | Limit::Read => {
-            (bytes(typed.strip_suffix("/s").unwrap_or(typed)), "a rate such as 20MB/s")
+            let size = typed.strip_suffix("/s").unwrap_or(typed);
+            let is_in_bits = size.ends_with('b') && size.contains(char::is_uppercase);
+            (bytes(size).filter(|_| !is_in_bits), "a rate in bytes, such as 20MB/s")
         }
     };
     match number.and_then(|number: u64| i64::try_from(number).ok()).filter(|number| *number <= Limit::MAX) {
@@ -77,6 +80,21 @@ pub fn stored_bytes(topic: &TopicUsage) -> Option<i64> {
     (topic.measured_partitions >= topic.partitions).then_some(topic.stored_bytes)
 }
 
+/// The principal of a member.
+///
+/// # Errors
+/// If no client can have it. Only the subject of a certificate contains commas.
+pub fn parse_member(typed: &str) -> Result<String, String> {
+    let member = principal::parse_trimmed(typed)?;
+    let has_known_type = member.starts_with("User:") || member.starts_with("Group:");
+    match has_known_type && (member.contains('=') || !member.contains(',')) {
+        true => Ok(member),
+        false => {
+            Err(format!("expected one user or group, such as ann or Group:analysts, instead of {typed:?}"))
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -100,6 +118,7 @@ mod tests {
             (Limit::Retention, "30"),
             (Limit::Partitions, "-1"),
             (Limit::Write, "0"),
+            (Limit::Write, "20Mb/s"),
         ] {
             assert!(parse_limit(limit, typed).is_err(), "{typed}");
         }

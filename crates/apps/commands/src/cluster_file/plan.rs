@@ -83,8 +83,8 @@ pub(super) struct Plan<'a> {
     pub(super) config_changes: BTreeMap<ConfigResource, Vec<ConfigChange>>,
     /// What stays as it is although the file may differ, by the reason.
     pub(super) notes: BTreeMap<&'static str, Vec<String>>,
-    /// The teams now, and while the other sections are applied; `None` if they do not change.
-    pub(super) teams: Option<[Teams; 2]>,
+    /// The teams now, while the other sections are applied, and afterwards; `None` if they do not change.
+    pub(super) teams: Option<[Teams; 3]>,
     lines: BTreeMap<String, usize>,
 }
 

@@ -24,7 +24,8 @@ pub(super) async fn topics(admin: &Admin, look: &Look) -> Result<BTreeSet<String
     let Some(covers_internal) = value("milena.replicate.on.growth").filter(|_| !is_written) else {
         return Ok(BTreeSet::new());
     };
-    let of_brokers = [Some(types::REMOTE_LOG_METADATA_TOPIC), value("milena.audit.topic")];
+    let of_brokers =
+        [Some(types::REMOTE_LOG_METADATA_TOPIC), Some(types::USAGE_TOPIC), value("milena.audit.topic")];
     let follows = |topic: &TopicListing| match topic.is_internal || of_brokers.contains(&Some(&topic.name)) {
         true => covers_internal.trim().eq_ignore_ascii_case("true"),
         false => !has_chosen_factor(topic.id),

@@ -13,6 +13,7 @@ use operations::moves::throttle::Rate;
 use operations::moves::work::Work;
 use operations::moves::{MoveArguments, carry_out, cordon, refusal, stop};
 use operations::tiering::HAS_STORE;
+use teams::Limit;
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::{NodeId, TopicPartition};
@@ -142,6 +143,7 @@ async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId], shrinking: Shrinking
     }
     load.partitions.iter_mut().for_each(|it| it.may_shrink = true);
     let reduced = balance::drain(&load, nodes).map_err(|obstacles| refusal(cannot_leave(&obstacles)))?;
+    check_team_limits(admin, &reduced).await?;
     if shrinking == Shrinking::AllTopics {
         return Ok(reduced);
     }
@@ -152,6 +154,24 @@ async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId], shrinking: Shrinking
         let step = format!("To continue with fewer replicas: milena node drain {ids} --reduce-replicas");
         refusal(format!("{}\n{step}", cannot_leave(&obstacles)))
     })
+}
+
+/// The controller would reject these moves only after others have begun.
+async fn check_team_limits(admin: &Admin, plan: &Plan) -> Result<(), Failure> {
+    let Some((teams, _)) = admin.describe_teams().await? else { return Ok(()) };
+    let shrinking = plan.moves.iter().filter(|it| it.to.len() < it.from.len());
+    let limited = BTreeSet::from_iter(shrinking.filter_map(|it| {
+        let team = teams.holder_of(&it.partition.topic)?;
+        let min = teams.limits(team).get(Limit::Replication).filter(|min| (it.to.len() as i64) < *min)?;
+        Some(format!("{} ({min})", teams::subject(team)))
+    }));
+    match limited.is_empty() {
+        true => Ok(()),
+        false => Err(refusal(format!(
+            "nothing is moved, because too few brokers remain for the limit min-replication of {}; add a broker, or lower the limit",
+            some_of(limited)
+        ))),
+    }
 }
 
 /// A line for each obstacle, with its topics.

@@ -56,6 +56,7 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
                 Some(true) => "drained, can be stopped",
                 Some(false) => "drained, needed as a controller",
                 None if is_drained => "drained",
+                None if facts.get(&node.id).is_some_and(|it| it.is_cordoned) => "cordoned",
                 None => state,
             };
             Value::object([

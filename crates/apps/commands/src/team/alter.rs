@@ -1,15 +1,29 @@
 //! What the verbs that change teams have in common.
 
+use client::admin::Admin;
+use client::admin::acls::AclFilter;
 use operations::arguments::ChangeArguments;
 use operations::caller::Caller;
 use operations::first_few::some_of;
-use teams::{Change, Key, Team, Teams};
+use teams::{Change, Key, Share, Team, Teams};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
 
 /// A change, and the name that the output gives it.
 type Decided = Result<(Change, String), Failure>;
+
+/// The ACLs that users have created and that would follow from the change, as far as this user may see them.
+async fn adopted_acls(admin: &Admin, before: &Teams, change: &Change) -> Vec<String> {
+    let Ok(after) = before.changed(std::slice::from_ref(change)) else { return Vec::new() };
+    let new = &after.acls_of(&change.team) - &before.acls_of(&change.team);
+    if new.is_empty() {
+        return Vec::new();
+    }
+    let existing = admin.describe_acls(&AclFilter::EVERY).await.unwrap_or_default();
+    let adopted = existing.iter().filter(|acl| new.contains(acl) && before.granting(acl).is_none());
+    adopted.map(operations::acls::text).collect()
+}
 
 /// Sends the change that `decide` makes of the current teams, and prints `sentence` about it with the fields name and outcome.
 pub(super) fn alter(
@@ -18,9 +32,24 @@ pub(super) fn alter(
     decide: &dyn Fn(&Teams) -> Decided,
 ) -> Result<(), Failure> {
     let name = caller.ask(&arguments.ask, async |admin| {
-        let (change, name) = decide(&operations::teams::of_cluster(admin).await?.0)?;
+        let before = operations::teams::of_cluster(admin).await?.0;
+        let (change, name) = decide(&before)?;
+        let adopted = adopted_acls(admin, &before, &change).await;
         for violation in admin.alter_teams(std::slice::from_ref(&change), arguments.effect()).await? {
             caller.warn(format!("outside the new limits, and left unchanged: {violation}"));
+        }
+        if !adopted.is_empty() {
+            caller.warn(format!(
+                "these ACLs now belong to the team, and will end with it or the membership: {}",
+                some_of(adopted)
+            ));
+        }
+        for (key, _) in change.settings.iter().filter(|(_, value)| value.is_some()) {
+            if let Some(Key::Share(Share { topic, .. })) = Key::parse(key)
+                && admin.list_topics().await.is_ok_and(|topics| topics.iter().all(|it| it.name != topic))
+            {
+                caller.warn(format!("topic {topic} does not exist; it will be shared once it is created"));
+            }
         }
         let prefix = change.settings.iter().find(|(key, _)| Key::parse(key) == Some(Key::Prefix));
         if let Some((_, Some(prefix))) = prefix {

@@ -1,8 +1,7 @@
 //! The options for limits, and for members.
 
 use clap::Args;
-use operations::acls::principal;
-use operations::teams::parse_limit;
+use operations::teams::{parse_limit, parse_member};
 use teams::{Change, Key, Limit};
 
 /// Each limit also takes `unlimited`, and `default` to remove it.
@@ -61,5 +60,5 @@ pub(super) struct Members(pub(super) Vec<String>);
 pub(super) fn members(text: &str) -> Result<Members, String> {
     let names = if text.contains('=') { vec![text] } else { text.split(',').collect() };
     let names = names.into_iter().filter(|name| !name.trim().is_empty());
-    names.map(principal::parse_trimmed).collect::<Result<_, _>>().map(Members)
+    names.map(parse_member).collect::<Result<_, _>>().map(Members)
 }

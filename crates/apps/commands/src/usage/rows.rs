@@ -35,6 +35,7 @@ struct Sum<'a> {
     team: Option<&'a str>,
     topics: Vec<&'a TopicUsage>,
     accounts: Vec<&'a AccountUsage>,
+    lacks_sizes: bool,
 }
 
 /// A member sees what other teams have read of its topics by topic, and here only its own teams.
@@ -56,7 +57,10 @@ pub(super) fn by_topic(usage: &Usage, sees_all: bool) -> Rows {
     for account in &usage.accounts {
         let is_used = account.written_bytes + account.read_bytes > 0;
         if is_used && (sees_all || !account.user.is_empty()) || sums.contains_key(&*account.topic) {
-            sums.entry(&account.topic).or_default().accounts.push(account);
+            sums.entry(&account.topic)
+                .or_insert(Sum { lacks_sizes: true, ..Sum::default() })
+                .accounts
+                .push(account);
         }
     }
     items(OF_TOPICS, sums)
@@ -83,7 +87,7 @@ fn owner(topic: &TopicUsage) -> &str {
 }
 
 fn of_topic(topic: &TopicUsage) -> (&str, Sum<'_>) {
-    (&topic.name, Sum { team: Some(owner(topic)), topics: vec![topic], accounts: Vec::new() })
+    (&topic.name, Sum { team: Some(owner(topic)), topics: vec![topic], ..Sum::default() })
 }
 
 fn items<'a>(columns: &'static [Column], sums: impl IntoIterator<Item = (&'a str, Sum<'a>)>) -> Rows {
@@ -109,13 +113,13 @@ impl Sum<'_> {
     }
 
     fn item(&self, name: &str) -> Value {
-        let is_known = self.topics.iter().all(|topic| stored_bytes(topic).is_some());
+        let is_known = !self.lacks_sizes && self.topics.iter().all(|topic| stored_bytes(topic).is_some());
         let size = |part| is_known.then(|| Value::bytes(self.size(part))).into();
         Value::object([
             ("name", name.into()),
             ("team", self.team.into()),
             ("topics", self.topics.len().into()),
-            ("partitions", self.size(|it| it.partitions.into()).into()),
+            ("partitions", (!self.lacks_sizes).then(|| self.size(|it| it.partitions.into())).into()),
             ("stored_bytes", size(|it| it.stored_bytes)),
             ("local_bytes", size(|it| it.local_bytes)),
             ("remote_bytes", size(|it| it.remote_bytes)),

@@ -136,7 +136,18 @@ fn a_drain_offers_fewer_replicas_and_leaves_a_node_that_can_be_stopped() {
     let (second, third) = (first.joined_by_another(), first.joined_by_another());
     first.done(&["topic", "create", "t", "-p", "2", "--replication-factor", "3"]);
     produce(&first, "a");
+    first.done(&["team", "defaults", "--min-replication", "3"]);
+    first.refused(
+        &["node", "drain", "3", "--reduce-replicas"],
+        4,
+        "nothing is moved, because too few brokers",
+    );
+    first.done(&["team", "defaults", "--min-replication", "1"]);
+    while !first.done(&["topic", "list", "--internal"]).contains("__milena_usage") {
+        pause();
+    }
     first.refused(&["node", "drain", "3"], 4, "milena node drain 3 --reduce-replicas");
+    assert!(!first.ask(&["node", "drain", "3"]).err.contains("__milena_usage"));
     for (id, node, left) in [("3", third, vec![1, 2]), ("2", second, vec![1])] {
         let told = first.ask(&["node", "drain", id, "--reduce-replicas"]);
         assert!(told.code == Some(0) && told.err.contains("is empty and can be stopped"), "{told:?}");

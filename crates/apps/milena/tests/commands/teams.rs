@@ -63,6 +63,8 @@ fn mistakes_change_nothing() {
         ("team create eu --prefix risk.eu", "overlaps"),
         ("team create shop --members bob", "need an authorizer"),
         ("team create shop --storage 500", "a size such as"),
+        ("team set risk --write 20Mb/s", "a rate in bytes"),
+        ("team set risk --add Users:dan", "one user or group"),
         ("team set rsik --storage 1GB", "error[team]"),
         ("team set risk --remove bob", "not a member"),
         ("team share risk.old --with nobody", "no team"),
@@ -99,6 +101,11 @@ fn an_export_reproduces_teams_and_the_topics_that_are_older_than_their_limits() 
         "teams:\n- {name: risk, limits: {partitions: 9}}\ntopics:\n- {name: risk.new, partitions: 4}\n";
     assert_eq!(apply(wider, "").code, Some(0), "a raised limit applies to the topics of the same file");
     assert_eq!(target.done(&words("team list -o name")), "risk\nshop\n");
+    let early = apply(
+        "teams:\n- {name: risk, limits: {partitions: 10}}\ntopics:\n- {name: risk.wide, partitions: 2}\n",
+        "",
+    );
+    assert!(early.err.contains("risk.wide does not fit") && early.out.is_empty(), "{early:?}");
     let over = apply(
         "teams:\n- {name: shop, limits: {read: 2MB/s}}\ntopics:\n- {name: risk.more, partitions: 1}\n",
         "",
@@ -107,7 +114,10 @@ fn an_export_reproduces_teams_and_the_topics_that_are_older_than_their_limits() 
     assert_eq!(apply("limits: {read: unlimited}\n", "").code, Some(0));
     assert_eq!(target.answer(&words("team describe shop"))["limits"]["read"], json!(null));
     let wrong = apply("teams:\n- name: risk\n- {name: eu, prefix: risk.eu}\n", "");
-    assert!(wrong.err.contains(":3") && wrong.err.contains("overlaps"), "{wrong:?}");
+    assert!(
+        wrong.err.matches(":3").count() == 1 && !wrong.err.contains(":2") && wrong.err.contains("overlaps"),
+        "{wrong:?}"
+    );
     assert_eq!(apply("teams:\n- name: risk\n", " --prune").code, Some(0));
     assert_eq!(target.answer(&words("team describe risk"))["limits"]["partitions"], 2);
     assert_eq!(target.done(&words("team list -o name")), "risk\n");

@@ -32,7 +32,12 @@ pub fn parse(text: &str) -> Result<String, String> {
 
 /// Like [`parse`], without whitespace around the name, which would make an invisible twin. Commands that list or delete take exact names.
 pub fn parse_trimmed(text: &str) -> Result<String, String> {
-    parse(&trimmed(text))
+    let text = trimmed(text);
+    let (kind, name) = text.split_once(':').unwrap_or_default();
+    match ["User", "Group"].into_iter().find(|known| known.eq_ignore_ascii_case(kind)) {
+        Some(kind) => parse(&format!("{kind}:{name}")),
+        None => parse(&text),
+    }
 }
 
 /// Without whitespace around the type and the name.
@@ -96,6 +101,7 @@ mod tests {
                 "{text:?}"
             );
         }
+        assert_eq!(parse_trimmed("GROUP:Sales").as_deref(), Ok("Group:Sales"));
         assert!(parse_trimmed(" ").is_err() && parse_trimmed("User: ").is_err());
         assert_eq!(parse("ann ").as_deref(), Ok("User:ann "));
     }

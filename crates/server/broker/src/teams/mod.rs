@@ -17,7 +17,7 @@ mod why;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -75,6 +75,8 @@ pub(crate) struct Meter {
     shares: Mutex<Shares>,
     pub(crate) delayed_ms: [AtomicU64; 2],
     pub(crate) rejected: AtomicU64,
+    /// The size of the last batch that had no room, until another one has.
+    unfitting_bytes: AtomicUsize,
 }
 
 /// What one connection's requests for one topic count for.
@@ -141,8 +143,9 @@ impl TeamLimits {
         let (mut meters, mut has_read_limits) = (BTreeMap::new(), false);
         for (team, limits) in teams.iter().map(|team| (team.name().to_owned(), teams.limits(team.name()))) {
             if limits.concern_brokers() {
-                let (shares, delayed_ms, rejected) = Default::default();
-                let new = || Arc::new(Meter { team: team.clone(), shares, delayed_ms, rejected });
+                let (shares, delayed_ms, rejected, unfitting_bytes) = Default::default();
+                let new =
+                    || Arc::new(Meter { team: team.clone(), shares, delayed_ms, rejected, unfitting_bytes });
                 let meter = before.meters.get(&team).cloned().unwrap_or_else(new);
                 meter.shares.lock().set_limits(limits, brokers, self.now());
                 has_read_limits |= limits.get(Limit::Read).is_some();

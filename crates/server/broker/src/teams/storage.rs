@@ -18,9 +18,9 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 #[allow(missing_docs, reason = "each message says it")]
 pub enum NoRoom {
     #[error(
-        "the limit storage of {team} is {limit}, and it is reached: delete topics or records, or shorten a retention"
+        "the limit storage of {team} is {limit}, and there is no room for {bytes} more bytes; raise the limit, or delete data"
     )]
-    Full { team: String, limit: String },
+    Full { team: String, limit: String, bytes: usize },
     #[error("the controller has not yet confirmed that there is room within the storage limit of {team}")]
     Undecided { team: String },
 }
@@ -34,14 +34,18 @@ impl TeamLimits {
         let Some(meter) = &charge.tab.storage else { return Ok(()) };
         let decided =
             meter.shares.lock().storage().map(|storage| (storage.admit(charge.bytes), storage.limit()));
+        let unfitting = if matches!(decided, Some((Admission::Full, _))) { charge.bytes } else { 0 };
+        meter.unfitting_bytes.store(unfitting, Relaxed);
         match decided {
             None | Some((Admission::Admitted, _)) => Ok(()),
             // A controller of Apache Kafka has taken over, and will never grant a lease.
             Some(_) if self.controller_knows_teams() == Some(false) => Ok(()),
             Some((Admission::Undecided, _)) => Err(NoRoom::Undecided { team: teams::subject(&meter.team) }),
-            Some((Admission::Full, limit)) => {
-                Err(NoRoom::Full { team: teams::subject(&meter.team), limit: Limit::Storage.words(limit) })
-            }
+            Some((Admission::Full, limit)) => Err(NoRoom::Full {
+                team: teams::subject(&meter.team),
+                limit: Limit::Storage.words(limit),
+                bytes: charge.bytes,
+            }),
         }
     }
 

@@ -1,5 +1,7 @@
 //! The limits that a team has reached, for `milena why`.
 
+use std::sync::atomic::Ordering::Relaxed;
+
 use teams::{Limit, Team, Teams};
 use waits::TeamWait;
 
@@ -29,12 +31,11 @@ impl TeamLimits {
     }
 
     fn why_storage(&self, team: &str) -> Option<TeamWait> {
-        let (stored, limit) =
-            self.meter(team)?.shares.lock().storage().map(|it| (it.stored(), it.limit()))?;
-        (limit - stored <= BATCH_BYTES.min(limit / 10)).then(|| TeamWait::StorageLimit {
-            team: teams::subject(team),
-            limit: Limit::Storage.words(limit),
-        })
+        let meter = self.meter(team)?;
+        let (stored, limit) = meter.shares.lock().storage().map(|it| (it.stored(), it.limit()))?;
+        (limit - stored <= BATCH_BYTES.min(limit / 10).max(meter.unfitting_bytes.load(Relaxed) as i64)).then(
+            || TeamWait::StorageLimit { team: teams::subject(team), limit: Limit::Storage.words(limit) },
+        )
     }
 
     fn why_rate(&self, team: &str, direction: Direction, visible: &Teams) -> Option<TeamWait> {

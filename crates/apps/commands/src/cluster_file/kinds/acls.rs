@@ -147,7 +147,7 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         return Ok(());
     };
     let [now, then] = match plan.teams.clone() {
-        Some(teams) => teams,
+        Some([now, then, _]) => [now, then],
         None => teams::read(admin).await?.map(|it| [it.clone(), it]).unwrap_or_default(),
     };
     let stays =

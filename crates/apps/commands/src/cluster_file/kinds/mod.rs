@@ -2,7 +2,7 @@
 //!
 //! | file beside the kinds | content |
 //! |---|---|
-//! | `topic_requests`, `topic_pruning` | the batched requests for topics; which topics `--prune` deletes |
+//! | `topic_requests`, `topic_limits`, `topic_pruning` | the batched requests for topics; whether they fit the file's limits; which topics `--prune` deletes |
 //! | `lockout` | whether a change of users or ACLs locks out this user, a node or a service |
 //! | `registry`, `schema_versions`, `known_versions` | the requests to a registry; which versions it lacks; the checks of a new version |
 //! | `rule_fields`, `rule_json` | the fields of a rule; their conversion from and to a worker's JSON |
@@ -21,6 +21,7 @@ mod schema_versions;
 mod schemas;
 mod settings;
 mod teams;
+mod topic_limits;
 mod topic_pruning;
 mod topic_requests;
 mod topics;

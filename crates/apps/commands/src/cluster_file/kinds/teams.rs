@@ -6,8 +6,7 @@
 use std::collections::BTreeMap;
 
 use client::admin::{Admin, Effect};
-use operations::acls::principal;
-use operations::teams::parse_limit;
+use operations::teams::{parse_limit, parse_member};
 use teams::{Access, Change, Key, Limit, NO_TEAM, Share, Team, TeamError, Teams};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
@@ -127,8 +126,7 @@ fn wanted(entry: Option<&Node>, limits: Option<&Node>) -> Result<BTreeMap<String
     let Some(entry) = entry else { return Ok(settings) };
     settings.extend(entry.text("prefix").map(|prefix| (Key::Prefix.to_string(), Some(prefix.to_owned()))));
     for node in entry.items("members") {
-        let member =
-            principal::parse_trimmed(node.as_text().unwrap_or_default()).map_err(|it| node.mistake(it))?;
+        let member = parse_member(node.as_text().unwrap_or_default()).map_err(|it| node.mistake(it))?;
         settings.insert(Key::Member(&member).to_string(), Some(String::new()));
     }
     for node in entry.items("shares") {
@@ -143,12 +141,10 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
     let (admin, chosen) = (&session.admin, plan.chosen);
     let entries = chosen.items("teams");
     let Some(before) = read(admin).await? else {
-        let is_empty = entries.is_empty() && chosen.members("limits").is_empty();
-        return if is_empty {
-            Ok(())
-        } else {
-            Err(section.mistake("this cluster does not support teams and limits"))
-        };
+        if !entries.is_empty() || !chosen.members("limits").is_empty() {
+            plan.reject(section.mistake("this cluster does not support teams and limits"));
+        }
+        return Ok(());
     };
     let defaults = chosen.get("limits").map(|it| (NO_TEAM, it, wanted(None, Some(it))));
     let of_teams = entries.iter().map(|it| (it.name("name"), it, wanted(Some(it), it.get("limits"))));
@@ -172,14 +168,19 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
     if changes.is_empty() {
         return Ok(());
     }
-    let after = before.changed(&changes).map_err(|error| {
-        let (TeamError::Unknown(team) | TeamError::Exists(team) | TeamError::Invalid { team, .. }) = &error;
-        entries.iter().find(|it| it.name("name") == team).unwrap_or(section).mistake(&error)
-    })?;
+    let after = match before.changed(&changes) {
+        Ok(after) => after,
+        Err(error) => {
+            let (TeamError::Unknown(team) | TeamError::Exists(team) | TeamError::Invalid { team, .. }) =
+                &error;
+            plan.reject(entries.iter().find(|it| it.name("name") == team).unwrap_or(section).mistake(&error));
+            return Ok(());
+        }
+    };
     admin.alter_teams(&requests(&before, &after).swap_remove(0), Effect::ValidateOnly).await?;
     let between =
         if chosen.get("topics").is_some() { not_yet_lowered(&before, &after) } else { after.clone() };
-    plan.teams = Some([before.clone(), between.clone()]);
+    plan.teams = Some([before.clone(), between.clone(), after.clone()]);
     for (phase, from, to) in [(Phase::Change, before, between.clone()), (Phase::Removal, between, after)] {
         let send = async move {
             for request in requests(&from, &to).iter().filter(|it| !it.is_empty()) {

@@ -11,8 +11,8 @@ use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
 use types::ErrorCode;
 
-use super::topic_pruning;
 use super::topic_requests::{self, TopicChange, resource};
+use super::{topic_limits, topic_pruning};
 use crate::cluster_file::configs::{self, Difference};
 use crate::cluster_file::kind::{Kind, entry};
 use crate::cluster_file::node::Node;
@@ -119,15 +119,12 @@ async fn compare<'a>(session: &'a Session, section: &'a Node, plan: &mut Plan<'a
         }
     }
     let mut rejected = topic_requests::send(admin, &changes, Effect::ValidateOnly).await?;
-    // The cluster can only validate a topic against its present limits.
-    let gets_other_limits = |name: &str| {
-        plan.teams.as_ref().is_some_and(|teams| {
-            let [now, then] =
-                teams.each_ref().map(|it| it.holder_of(name).map(|team| (team, it.limits(team))));
-            now != then && now.is_some_and(|(_, limits)| limits != Default::default())
-        })
-    };
-    rejected.retain(|name, it| it.code() != ErrorCode::PolicyViolation.name() || !gets_other_limits(name));
+    topic_limits::check(
+        plan,
+        layouts.iter().map(|(name, it)| (name.as_str(), it.partitions)),
+        &changes,
+        &mut rejected,
+    );
     changes.retain(|change| !rejected.contains_key(change.name()));
     rejected.into_values().for_each(|failure| plan.reject(failure));
     for change in &changes {
