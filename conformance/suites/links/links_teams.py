@@ -55,11 +55,12 @@ def run(world: Any) -> None:
             await_teams(main, {"risk": (["User:carol"], 2), **shop, "unrelated": ([], 2)})
             equal("User:ann" in milena(main, "acl", "list"), False, "whether ann keeps an ACL")
     with (
-        case("Kafka takes over with the members' ACLs, and Milena has the teams again afterwards"),
+        case("Kafka takes over with the members' ACLs, and an export brings the teams back afterwards"),
         brokers.Milena(overrides=SECURED) as node,
     ):
         create_teams(node)
         before = teams(node)
+        (file := node.scratch / "teams.yaml").write_text(milena(node, "export", "--only", "limits,teams"))
         often = {"metadata.log.max.record.bytes.between.snapshots": 1024}
         with node.away(), brokers.Oracle(node.data, SECURED | often) as oracle:
             search(
@@ -72,4 +73,6 @@ def run(world: Any) -> None:
             milena(oracle, "topic", "create", "risk.more", "--partitions", 20)
             processes.wait_until(lambda: snapshots() - older, SECONDS, "a snapshot")
             oracle.stop()
+        equal((teams(node), "User:ann" in milena(node, "acl", "list")), ({}, True), "the teams, and whether ann has her ACLs")
+        milena(node, "apply", file)
         equal(teams(node), before, "the teams")

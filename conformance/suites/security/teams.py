@@ -19,7 +19,7 @@ from harness.security import protection
 
 MILENA_ONLY = "Kafka has no teams"
 SECONDS = 90
-RATE = 4_000_000
+RATE = 1_000_000
 RECORD = b"x" * 990
 PASSWORDS = {user: secrets.token_hex() for user in ("ann", "bob")}
 

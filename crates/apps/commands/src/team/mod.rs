@@ -20,6 +20,7 @@ pub enum TeamVerb {
     /// Create a team that owns a prefix of topics, groups, transactional ids, subjects and connectors
     Create(create::CreateArguments),
     /// List teams with their sizes and limits
+    #[command(visible_alias = "ls")]
     List(list::ListArguments),
     /// Show a team's members, limits and shared topics
     #[command(alias = "get")]
@@ -33,6 +34,7 @@ pub enum TeamVerb {
     /// Show or change the default limits, which apply to each team and to the topics without a team
     Defaults(defaults::DefaultsArguments),
     /// Delete a team with its ACLs and limits; its topics stay
+    #[command(visible_alias = "rm")]
     Delete(delete::DeleteArguments),
 }
 

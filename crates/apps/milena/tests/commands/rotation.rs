@@ -115,7 +115,7 @@ impl Cluster {
         change();
         drop(running);
         let _output = load.join().expect("every record arrives once, and in order");
-        signal(&consumer, Signal::INT);
+        signal(&consumer, Signal::TERM);
         for client in [producer, consumer] {
             let ended = client.wait_with_output().expect("it is ours");
             let errors = String::from_utf8_lossy(&ended.stderr);
