@@ -375,7 +375,9 @@ impl Node {
                     )?,
                     QuorumRequest::Vote(vote) if step.mistake == Mistake::LogsNotCompared => {
                         let partition = &mut vote.topics[0].partitions[0];
-                        partition.last_offset_epoch = (partition.replica_epoch - 1).max(0);
+                        // A pre-vote has the current epoch, and a vote the next one.
+                        partition.last_offset_epoch =
+                            (partition.replica_epoch - i32::from(!partition.pre_vote)).max(0);
                         partition.last_offset = 1_000_000;
                     }
                     _ => {}
