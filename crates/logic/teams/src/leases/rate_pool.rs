@@ -11,10 +11,12 @@ use types::NodeId;
 
 use super::{bounded, sum};
 
-/// The seconds of the limit that the pool can save up: a little more than the time between two reports.
-const SAVED_SECONDS_MAX: f64 = 0.3;
+/// The seconds of the limit that the pool can save up: enough for the two reports in which a share moves.
+const SAVED_SECONDS_MAX: f64 = 0.6;
 /// Idle brokers together keep at least this part of the limit, so that they can serve clients while there is no controller.
-const IDLE_DIVISOR: i64 = 25;
+pub(super) const IDLE_DIVISOR: i64 = 25;
+/// Up to this part of the limit, the share of a broker shrinks slowly.
+const LIGHT_DIVISOR: i64 = 4;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RatePool {
@@ -46,7 +48,10 @@ impl RatePool {
             let unused = self.unused + unleased + bounded(report.unused_bytes) as f64;
             self.unused = unused.clamp(0.0, limit as f64 * SAVED_SECONDS_MAX);
         }
-        let (held, bytes_per_second) = (bounded(report.share), bounded(report.bytes_per_second));
+        // A light load has reports without a request. It would be short after each of them, and take a full share from a heavy one.
+        let earlier =
+            self.holdings.get(&broker).map_or(0, |it| it.bytes_per_second.min(limit / LIGHT_DIVISOR) / 8 * 7);
+        let (held, bytes_per_second) = (bounded(report.share), bounded(report.bytes_per_second).max(earlier));
         let holding = Holding { share: held, bytes_per_second, is_short: report.is_short };
         self.holdings.insert(broker, holding);
         if self.holdings.len() < brokers {
@@ -68,7 +73,7 @@ impl RatePool {
         let count = self.holdings.len() as i64;
         let wanted = |it: &Holding| match it.is_short {
             true => limit,
-            false => (it.bytes_per_second + it.bytes_per_second / 10).max(limit / IDLE_DIVISOR / count),
+            false => (it.bytes_per_second + it.bytes_per_second / 4).max(limit / IDLE_DIVISOR / count),
         };
         let mut wants = Vec::from_iter(self.holdings.iter().map(|(id, it)| (wanted(it), *id)));
         wants.sort_unstable();

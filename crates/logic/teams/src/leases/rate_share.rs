@@ -6,6 +6,7 @@ use protocol::private_messages::lease_limits_request::RateReport;
 use protocol::private_messages::lease_limits_response::RateLease;
 
 use super::bounded;
+use super::rate_pool::IDLE_DIVISOR;
 
 /// The seconds of its share that a broker can save up. What it cannot save goes back to the controller, for other brokers.
 const SAVED_SECONDS_MAX: f64 = 0.2;
@@ -20,6 +21,8 @@ pub struct RateShare {
     taken: f64,
     earned: f64,
     earned_at: Duration,
+    /// The bonus of the last lease, which it may save up until the next report.
+    bonus: f64,
     /// Since the last report.
     unused: f64,
     has_waited: bool,
@@ -35,14 +38,15 @@ pub struct Ticket {
 }
 
 impl RateShare {
-    /// An equal share among `brokers`, until the first lease.
+    /// The share of an idle broker, until the first lease: the other `brokers` may hold all the rest.
     pub(super) fn new(limit: i64, brokers: usize, now: Duration) -> Self {
         Self {
             limit,
-            share: limit / brokers.max(1) as i64,
+            share: if brokers > 1 { limit / IDLE_DIVISOR / brokers as i64 } else { limit },
             taken: 0.0,
             earned: 0.0,
             earned_at: now,
+            bonus: 0.0,
             unused: 0.0,
             has_waited: false,
             reported: (0.0, now),
@@ -106,6 +110,9 @@ impl RateShare {
         self.earn(0.0, now);
         let (taken, at) = std::mem::replace(&mut self.reported, (self.taken, now));
         let seconds = now.saturating_sub(at).max(super::REPORT_INTERVAL).as_secs_f64();
+        // What is left of the bonus returns with this report.
+        self.bonus = 0.0;
+        self.earn(0.0, now);
         RateReport {
             share: self.share,
             bytes_per_second: ((self.taken - taken) / seconds).ceil() as i64,
@@ -120,14 +127,15 @@ impl RateShare {
         self.earn(0.0, now);
         let before = std::mem::replace(&mut self.share, lease.share.clamp(0, self.limit));
         self.is_exhausted = lease.is_exhausted;
-        self.earn(bounded(lease.bonus_bytes) as f64, now);
+        self.bonus = bounded(lease.bonus_bytes) as f64;
+        self.earn(self.bonus, now);
         self.share < before
     }
 
     fn earn(&mut self, bonus: f64, now: Duration) {
         let seconds = now.saturating_sub(self.earned_at).as_secs_f64();
         let earned = self.earned + bonus + self.share as f64 * seconds;
-        self.earned = earned.min(self.taken + self.share as f64 * SAVED_SECONDS_MAX);
+        self.earned = earned.min(self.taken + (self.share as f64 * SAVED_SECONDS_MAX).max(self.bonus));
         self.unused += earned - self.earned;
         self.earned_at = self.earned_at.max(now);
     }

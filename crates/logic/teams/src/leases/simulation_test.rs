@@ -237,8 +237,9 @@ fn a_rate_holds_within_a_tenth_while_the_load_moves_and_a_broker_dies() {
         let mut world = World::new(seed, &format!("write={RATE}"));
         let within = |world: &World| {
             let is_within = world.used().is_none_or(|it| (0.9..=1.1).contains(&it));
+            // The shares of a new limit take up to two seconds to grow.
             assert!(
-                is_within || world.now.as_secs() < 10,
+                is_within || world.now.as_secs() < 12,
                 "seed {seed} at {:?}: {:?}",
                 world.now,
                 world.used()

@@ -48,6 +48,10 @@ impl TeamLimits {
             }
         }
         let mut throttle = Throttle { direction, turns: SmallVec::new(), pause: Duration::ZERO };
+        // A controller of Apache Kafka has taken over, and will never raise this broker's share.
+        if !sums.is_empty() && self.controller_knows_teams() == Some(false) {
+            return throttle;
+        }
         for (meter, bytes) in sums {
             let (now, mut shares) = (self.now(), meter.shares.lock());
             let Some(rate) = shares.rate(direction) else { continue };
