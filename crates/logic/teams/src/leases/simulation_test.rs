@@ -39,6 +39,8 @@ struct World {
     teams: Teams,
     lessor: Lessor,
     has_controller: bool,
+    offset: i64,
+    unfenced: BTreeMap<NodeId, BrokerEpoch>,
     /// Of a thousand messages.
     lost: u64,
     brokers: Vec<Broker>,
@@ -59,6 +61,8 @@ impl World {
             teams: teams.unwrap(),
             lessor: Lessor::default(),
             has_controller: true,
+            offset: 0,
+            unfenced: BTreeMap::new(),
             lost: 0,
             brokers: (0..count).map(|_| Broker::default()).collect(),
             sizes: vec![0; count],
@@ -110,11 +114,18 @@ impl World {
         self.shuffle_load();
     }
 
-    fn ask(&mut self, report: &Report) -> Leases {
+    /// The offset of the metadata log, which grows when a broker is fenced or starts.
+    fn offset(&mut self) -> i64 {
         let unfenced = self.brokers.iter().zip(0..).filter(|(it, _)| !it.is_fenced);
-        let brokers = BTreeMap::from_iter(unfenced.map(|(it, id)| (NodeId(id), BrokerEpoch(it.epoch))));
-        let cluster =
-            Cluster { teams: &self.teams, brokers, offset: Offset(0), topic_name: &|_| Some("t.a") };
+        let unfenced = BTreeMap::from_iter(unfenced.map(|(it, id)| (NodeId(id), BrokerEpoch(it.epoch))));
+        self.offset += i64::from(unfenced != self.unfenced);
+        self.unfenced = unfenced;
+        self.offset
+    }
+
+    fn ask(&mut self, report: &Report) -> Leases {
+        let (offset, brokers) = (Offset(self.offset()), self.unfenced.clone());
+        let cluster = Cluster { teams: &self.teams, brokers, offset, topic_name: &|_| Some("t.a") };
         self.lessor.lease(report, cluster, self.now)
     }
 
@@ -138,7 +149,7 @@ impl World {
     }
 
     fn exchange(&mut self, id: usize) {
-        let (now, count) = (self.now, self.brokers.len());
+        let (now, count, metadata_offset) = (self.now, self.brokers.len(), self.offset());
         let led = Vec::from_iter((0..count).filter(|partition| {
             (*partition..).map(|it| it % count).find(|it| !self.brokers[*it].is_fenced) == Some(id)
         }));
@@ -150,7 +161,8 @@ impl World {
         if call.is_some() || now < *report_at {
             return;
         }
-        let mut report = Report { broker_id: id as i32, broker_epoch: *epoch, ..lessee.begin(now) };
+        let mut report =
+            Report { broker_id: id as i32, broker_epoch: *epoch, metadata_offset, ..lessee.begin(now) };
         if let Some(team) = lessee.add(&mut report, ("t", shares), now) {
             let size = |it: usize| PartitionSize {
                 topic_id: Uuid::ZERO,
