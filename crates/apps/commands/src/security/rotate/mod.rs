@@ -43,7 +43,7 @@ pub struct RotateArguments {
     #[arg(short, long, value_name = "DIR", default_value = "security", value_hint = ValueHint::DirPath)]
     pub directory: PathBuf,
 
-    /// Also update the trusted CAs in this file of milena user set --client-config; may be repeated.
+    /// Also update the trusted CAs in this client configuration file; may be repeated.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub client_config: Vec<PathBuf>,
 
