@@ -96,6 +96,13 @@ def keys(site: Site, database: Database) -> None:
         pipe.deliver((key(1), {"a": "x"}), (key(2), {"a": "y"}), (key(1), {"a": None, "b": "z"}), (key(2), None))
         equal(database.sql("select id, a, b from keyed"), ["1||z"], "the rows")
 
+    with (
+        case("a fraction in a key of integers is never rounded"),
+        site.sink(database, "halved", EVOLVE | TOLERANT | by_key | {"pk.mode": "record_key"}) as pipe,
+    ):
+        pipe.deliver((key(2), {"a": "x"}), (key(1.5), {"a": "y"}), (key(2.25), None))
+        equal(database.sql("select a from halved where id = 2"), ["x"], "the row")
+
     debezium = {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "schema.evolution": "basic"}
     event = lambda op, after: {"op": op, "before": None, "after": after, "source": {"table": "t"}}
     config = JSON | by_key | debezium | {"primary.key.mode": "record_key"}

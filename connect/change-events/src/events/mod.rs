@@ -5,6 +5,7 @@ mod shape;
 
 use std::sync::Arc;
 
+use connect_model::java::uuid_text;
 use connect_model::{Data, Header, Map, Record, Schema, Text, Type, Value};
 use schemas::SNAPSHOT_PATH;
 pub use schemas::transaction_block;
@@ -12,7 +13,6 @@ pub use shape::{Shape, TableName};
 
 use crate::settings::{EventOptions, Pace};
 use crate::snapshots::Snapshots;
-use crate::values::uuid_text;
 
 /// Where in the log of a database the next record comes from.
 pub trait Origin {

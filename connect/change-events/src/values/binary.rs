@@ -21,9 +21,3 @@ impl Binary {
         }
     }
 }
-
-/// The UUID that gets the bits of its version and its variant, and takes the others from `bytes`.
-pub fn uuid_text(mut bytes: [u8; 16], version: u8) -> String {
-    (bytes[6], bytes[8]) = (bytes[6] & 0x0f | version << 4, bytes[8] & 0x3f | 0x80);
-    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex::encode(&bytes[part])).join("-")
-}

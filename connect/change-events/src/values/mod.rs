@@ -5,7 +5,7 @@ mod numbers;
 mod schemas;
 mod times;
 
-pub use binary::{Binary, uuid_text};
+pub use binary::Binary;
 pub use numbers::{Decimals, Number};
 pub use schemas::{enumeration, named, optional, structure};
 pub use times::{Temporal, Times, Unit};

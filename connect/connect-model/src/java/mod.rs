@@ -14,6 +14,12 @@ pub(crate) use types::java_dates::calendar::DAY_MS;
 
 use crate::Text;
 
+/// The UUID that gets the bits of its version and its variant, and takes the others from `bytes`.
+pub fn uuid_text(mut bytes: [u8; 16], version: u8) -> String {
+    (bytes[6], bytes[8]) = (bytes[6] & 0x0f | version << 4, bytes[8] & 0x3f | 0x80);
+    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex::encode(&bytes[part])).join("-")
+}
+
 /// `Float.toString` or `Double.toString` of Java 19 and newer. It runs for each record, so unlike [`types::java_numbers`] it formats
 /// once, and allocates nothing for a text of up to 23 bytes.
 pub fn float_text<F: Copy + Into<f64> + UpperExp + zmij::Float>(number: F) -> Text {

@@ -71,9 +71,9 @@ impl Member {
             None => {
                 let example = match self.kind {
                     Kind::Temporal(Temporal::Duration) => {
-                        "an interval with days or months, which needs interval.handling.mode=string"
+                        "an interval with days or months (see interval.handling.mode)"
                     }
-                    _ => "NaN, which needs decimal.handling.mode=string, or a nested array",
+                    _ => "NaN (see decimal.handling.mode) or a nested array",
                 };
                 options.bad_value(&self.path, &self.schema, example, &self.notices)
             }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use change_events::choices;
 pub(crate) use change_events::settings::{Edit, Pace, first_match};
 use change_events::settings::{EventOptions, Filter, Patterns, address, duration};
-use connect_model::settings::{Problems, Settings};
+use connect_model::settings::{Placeholder, Problems, Settings};
 use connector::{Fault, Notices};
 pub(crate) use identities::Identity;
 pub(crate) use keys::KEYS;
@@ -47,7 +47,7 @@ pub(crate) struct Options {
     pub(crate) snapshot_mode: SnapshotMode,
     pub(crate) modes: Modes,
     /// Replaces an unchanged value that the stream lacks.
-    pub(crate) placeholder: Vec<u8>,
+    pub(crate) placeholder: Placeholder,
     pub(crate) nulls_unavailable: bool,
     pub(crate) reselection: Reselection,
     accepts_doubtful_keys: bool,
@@ -80,7 +80,7 @@ impl Options {
             messages: Filter::read(settings, "message.prefix")?,
             snapshot_mode: settings.get("snapshot.mode")?,
             modes: Modes::read(settings)?,
-            placeholder: reselection::placeholder(settings)?,
+            placeholder: Placeholder::read(settings)?,
             nulls_unavailable: settings.get("milena.unavailable.as.null")?,
             reselection: reselection::read(settings)?,
             accepts_doubtful_keys: settings.text("event.processing.failure.handling.mode") != Some("fail"),

@@ -1,13 +1,12 @@
-//! The settings for large values that an update has not changed: the placeholder, and Debezium's `ReselectColumnsPostProcessor`.
+//! Which of the large values that an update has not changed are selected again, also by Debezium's `ReselectColumnsPostProcessor`.
 
 use change_events::settings::{Filter, Patterns};
-use connect_model::settings::{FromSetting, Problems, Settings};
+use connect_model::settings::{FromSetting, Placeholder, Problems, Settings};
 use connector::Fault;
 
 use crate::relation::TableName;
 
 pub(super) const PROCESSORS: &str = "post.processors";
-const PLACEHOLDER: &str = "unavailable.value.placeholder";
 const CLASS: &str = "io.debezium.processors.reselect.ReselectColumnsPostProcessor";
 
 /// The remedy that selects [`Reselection::Current`].
@@ -33,16 +32,9 @@ impl Reselection {
     }
 }
 
-pub(super) fn placeholder(settings: &Settings) -> Result<Vec<u8>, Problems> {
-    let text = settings.text(PLACEHOLDER).unwrap_or("__debezium_unavailable_value");
-    text.strip_prefix("hex:")
-        .map_or(Some(text.into()), |digits| hex::decode(digits).ok())
-        .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))
-}
-
 pub(super) fn read(settings: &Settings) -> Result<Reselection, Problems> {
     let alias = match &settings.get::<Vec<String>>(PROCESSORS)?[..] {
-        [] if settings.text(PLACEHOLDER).is_some() => return Ok(Reselection::Never),
+        [] if settings.text(Placeholder::KEY).is_some() => return Ok(Reselection::Never),
         [] => return Ok(Reselection::Checked),
         [alias] => alias.clone(),
         _ => return Err(Problems::of(PROCESSORS, format!("can have one alias, for {CLASS}"))),

@@ -9,7 +9,7 @@ mod substitutes;
 mod values_test;
 
 pub(crate) use arrays::array_items;
-use change_events::values::{Binary, Number, Temporal, structure, uuid_text};
+use change_events::values::{Binary, Number, Temporal, structure};
 use connect_model::Value;
 use geometry::Shape;
 pub(crate) use mapping::Modes;

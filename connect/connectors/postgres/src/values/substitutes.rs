@@ -1,9 +1,9 @@
 //! Values that no row has: defaults, zeros, and placeholders.
 
+use connect_model::settings::Placeholder;
 use connect_model::{Map, Schema, Type, Value};
-use md5::{Digest, Md5};
 
-use super::{Kind, Number, Temporal, arrays, numbers, uuid_text};
+use super::{Kind, Number, Temporal, arrays, numbers};
 use crate::relation::Column;
 
 const CLOCKS: [&str; 5] =
@@ -70,19 +70,17 @@ impl Kind {
     }
 
     /// `unavailable.value.placeholder` as a value of the schema, if that is possible.
-    pub(crate) fn placeholder(&self, schema: &Schema, bytes: &[u8]) -> Option<Value> {
-        let text = || Value::from(&*String::from_utf8_lossy(bytes));
+    pub(crate) fn placeholder(&self, schema: &Schema, placeholder: &Placeholder) -> Option<Value> {
+        let (text, bytes) = (|| Value::from(placeholder.text.clone()), &placeholder.bytes);
         match (self, schema.kind()) {
             (Self::HstoreMap, _) => Some(Map::from_iter([(text(), text())]).into()),
             (Self::HstoreJson, _) => arrays::json(Map::from_iter([(text(), text())])),
-            _ if schema.name() == Some("io.debezium.data.Uuid") => {
-                Some(uuid_text(Md5::digest(bytes).into(), 3).into())
-            }
+            _ if schema.name() == Some("io.debezium.data.Uuid") => Some(placeholder.uuid.clone().into()),
             (_, Type::String) => Some(text()),
-            (_, Type::Bytes) if schema.logical().is_none() => Some(Value::Bytes(bytes.to_vec().into())),
+            (_, Type::Bytes) if schema.logical().is_none() => Some(bytes.clone().into()),
             (Self::Array(kind, _) | Self::Vector(kind), _) => {
                 let items = schema.items()?;
-                let one = kind.placeholder(items, bytes).map(|value| vec![value]);
+                let one = kind.placeholder(items, placeholder).map(|value| vec![value]);
                 one.or_else(|| bytes.iter().map(|byte| number(items, byte.cast_signed())).collect())
                     .map(Value::Array)
             }

@@ -1,6 +1,7 @@
 //! Values in the default modes, among them those that the suite `connect-postgres` cannot compare with Debezium's.
 
 use connect_model::converters::JsonFormat;
+use connect_model::settings::{FromSetting, Placeholder};
 use connect_model::{Decimal, Value};
 
 use crate::relation::DataType;
@@ -52,7 +53,9 @@ fn texts_become_values_of_their_schemas() {
         };
         assert_eq!(kind.value(text).map(json).unwrap_or_default(), expected, "{name} {text}");
         let pieces = CASES.iter().flat_map(|case| case.2.char_indices().map(|(at, _)| &case.2[..at]));
-        let others = pieces.filter_map(|piece| kind.value(piece)).chain(kind.placeholder(&schema, b"x"));
+        let others = pieces
+            .filter_map(|piece| kind.value(piece))
+            .chain(kind.placeholder(&schema, &Placeholder::from_setting("x").unwrap()));
         assert!(others.chain([kind.zero().expect(name)]).all(|value| json(value) != "null"), "{name}");
     }
 }

@@ -1,6 +1,6 @@
 //! The keys of the three classes.
 
-use connect_model::settings::{Key, Rounding};
+use connect_model::settings::{Key, Placeholder, Rounding};
 
 use crate::times::ZONE_DOC;
 use crate::url::{PASSWORD, URL};
@@ -40,6 +40,7 @@ macro_rules! sink_keys {
             Key::boolean("auto.evolve", "Whether missing columns are added.").default("false"),
             OFFSETS,
             ROUNDING,
+            Placeholder::READER_KEY,
             BATCH,
             $($key,)*
             Key::long("retry.backoff.ms", BACKOFF).range(0, 3_600_000),
@@ -111,6 +112,7 @@ pub(super) const DEBEZIUM: &[Key] = &[
     Key::string("database.time_zone", "The former name of that key."),
     OFFSETS,
     ROUNDING,
+    Placeholder::READER_KEY,
     BATCH,
     Key::long("flush.retry.delay.ms", BACKOFF).range(0, 3_600_000),
     Key::int("flush.max.retries", RETRIES).default("5").range(0, i32::MAX as i64),

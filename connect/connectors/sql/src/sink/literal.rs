@@ -16,13 +16,6 @@ use crate::url::Url;
 const ENDLESS_COUNT: u64 = 9_223_372_036_825_200_000;
 const ENDLESS: Micros = 2_146_033_979 * DAY;
 
-const UNAVAILABLE: &str = "__debezium_unavailable_value";
-/// The placeholder as an `hstore` in JSON, and as a UUID.
-const DERIVED: [&str; 2] = [
-    r#"{"__debezium_unavailable_value":"__debezium_unavailable_value"}"#,
-    "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
-];
-
 /// A value for a column. It is displayed as SQL.
 #[derive(PartialEq)]
 pub(super) enum Literal {
@@ -47,25 +40,6 @@ impl fmt::Display for Literal {
             Self::Null | Self::Sql(_) => out.write_str(self.text()),
             Self::Input(text) => out.write_str(&Dialect::Postgres.text(text)),
         }
-    }
-}
-
-/// Whether this is Debezium's placeholder for a large value that an update has not changed.
-pub(super) fn is_unavailable(value: &Value) -> bool {
-    match value {
-        Value::String(text) => text == UNAVAILABLE || DERIVED.contains(&text.as_str()),
-        Value::Bytes(bytes) => bytes == UNAVAILABLE.as_bytes(),
-        Value::Map(map) => map.len() == 1 && map.get(UNAVAILABLE).is_some(),
-        Value::Array(items) if items.len() == 1 => is_unavailable(&items[0]),
-        Value::Array(items) => {
-            let number = |item: &Value| match *item {
-                Value::Float32(number) => Some(number.into()),
-                Value::Float64(number) => Some(number),
-                _ => item.as_i64().map(|number| number as f64),
-            };
-            items.iter().map(number).eq(UNAVAILABLE.bytes().map(|byte| Some(f64::from(byte))))
-        }
-        _ => false,
     }
 }
 

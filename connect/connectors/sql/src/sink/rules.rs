@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use connect_model::Nulls;
-use connect_model::settings::{Problems, Rounding, Settings};
+use connect_model::settings::{Placeholder, Problems, Rounding, Settings};
 
 use crate::url::{PASSWORD, URL, Url};
 
@@ -34,6 +34,7 @@ pub(super) struct Rules {
     /// How long a record can wait for a foreign key.
     pub(super) patience: Duration,
     pub(super) rounding: Rounding,
+    pub(super) placeholder: Placeholder,
     pub(super) included: Vec<String>,
     excluded: Vec<String>,
 }
@@ -180,6 +181,7 @@ impl Rules {
             retry_delay_ms: None,
             patience: Duration::ZERO,
             rounding: settings.get(Rounding::KEY)?,
+            placeholder: Placeholder::read(settings)?,
             included: Vec::new(),
             excluded: Vec::new(),
         })

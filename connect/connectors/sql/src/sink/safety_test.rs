@@ -90,6 +90,7 @@ async fn a_delete_or_a_truncation_is_rejected_until_its_key_is_set() {
 async fn a_placeholder_keeps_a_stored_value_and_never_makes_a_row() {
     for (more, values, expected, is_rejected) in [
         ("", vec![text("x"), text(PLACEHOLDER)], "x", false),
+        ("unavailable.value.placeholder=same", vec![text("x"), text("same"), text(PLACEHOLDER)], "x", false),
         ("", vec![text(PLACEHOLDER)], "", true),
         ("insert.mode=insert", vec![text(PLACEHOLDER)], "", true),
         (

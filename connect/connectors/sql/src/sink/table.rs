@@ -14,7 +14,7 @@ use super::change::{Change, Member};
 use super::coercion::Coercion;
 use super::column_types::{Slot, meaning};
 use super::inferred;
-use super::literal::{Literal, is_unavailable, literal};
+use super::literal::{Literal, literal};
 use super::rules::{Rules, Verb};
 use super::script::Cell;
 use crate::database::{Error, Relation, Session};
@@ -173,7 +173,7 @@ impl Table {
             if column.is_computed && !is_key {
                 continue;
             }
-            let is_unavailable = !is_key && is_unavailable(&member.value);
+            let is_unavailable = !is_key && rules.placeholder.matches(&member.value);
             if member.is_inferred
                 && !is_unavailable
                 && let Some(why) = inferred::conflict(member, slot, &column.type_name, rules.url.dialect)
