@@ -10,6 +10,8 @@ def run(world: Any) -> None:
         mirrors = [upserts.by_key(house, version) for version in (2, 3)]
         for part in (upserts.events, upserts.rejections, upserts.evolution, upserts.other_writers, upserts.index_on_disk):
             part(house)
+        upserts.routes(house)
+        upserts.omitted_partition(house)
         mirrors += [maintenance.race(house, version) for version in (2, 3)]
         maintenance.split(house)
         maintenance.expiries(house)

@@ -61,6 +61,20 @@ impl Service {
         settings: &Settings,
         keys: KeyNames,
     ) -> Result<Self, Problems> {
+        Self::with_limit(address, headers, settings, keys, ANSWER_BYTES_MAX)
+    }
+
+    /// As [`Self::new`], for a service whose responses can have more than 16 MiB.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn with_limit(
+        address: HttpAddress,
+        headers: HeaderMap,
+        settings: &Settings,
+        keys: KeyNames,
+        response_bytes_max: usize,
+    ) -> Result<Self, Problems> {
         let client = Client {
             tls: tls(settings, keys.tls_prefix, &address)?,
             proxy: (keys.proxy.map(|keys| keys.read(settings)).transpose()?.flatten())
@@ -72,7 +86,7 @@ impl Service {
             answer_timeout: Duration::from_millis(settings.get(keys.answer_timeout_ms)?),
         };
         let name = HttpAddress { path: String::new(), ..address.clone() }.to_string();
-        Ok(Self { name, pool: Pool::new(client, address, ANSWER_BYTES_MAX), headers, keys })
+        Ok(Self { name, pool: Pool::new(client, address, response_bytes_max), headers, keys })
     }
 
     /// The scheme, the host and the port.
@@ -83,7 +97,7 @@ impl Service {
     /// The answer, whatever its status. The headers of the service replace those in `headers`. The request can arrive twice.
     ///
     /// # Errors
-    /// Temporary if there is no answer. Lasting for a forbidden address, and for an answer of more than 16 MiB.
+    /// Temporary if there is no answer. Lasting for a forbidden address, and for a response above the limit.
     pub async fn send(
         &self,
         method: &Method,

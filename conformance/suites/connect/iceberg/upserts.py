@@ -52,7 +52,7 @@ def events(house: House) -> None:
     def update(key: int, n: int, text: str, operation: str = "u") -> tuple[int, Row]:
         return key, event(operation, {"id": key, "n": n, "text": text})
 
-    with mirror.running({INTERVAL: "500"}):
+    with mirror.running({INTERVAL: "500", "unavailable.value.placeholder": "same"}):
         with case("change events insert, update and delete; the record's key outranks a filled `before`"):
             mirror.send([update(key, 0, f"long {key}", "r") for key in range(4)])
             mirror.arrive()
@@ -60,7 +60,7 @@ def events(house: House) -> None:
             has((0, 0, "long 0"), (1, 1, "new"), (3, 0, "long 3"), (4, 0, "long 4"))
 
         with case("an unchanged TOAST value comes from the table or from the same commit, and a missing one is reported"):
-            changes = [(0, 1, UNAVAILABLE), (0, 2, UNAVAILABLE), (1, 2, "newer"), (1, 3, UNAVAILABLE), (3, 1, UNAVAILABLE)]
+            changes = [(0, 1, UNAVAILABLE), (0, 2, UNAVAILABLE), (1, 2, "newer"), (1, 3, "same"), (3, 1, UNAVAILABLE)]
             mirror.send(update(*it) for it in [*changes, (3, 2, "short"), (9, 1, UNAVAILABLE)])
             has((0, 2, "long 0"), (1, 3, "newer"), (3, 2, "short"), (4, 0, "long 4"), (9, 1, UNAVAILABLE))
             mirror.wait_until(lambda: "dropped 1: unchanged TOAST" in json.dumps(house.rest.statuses(mirror.name)), "the notice")
@@ -77,6 +77,54 @@ def events(house: House) -> None:
         moved = event("u", {"id": 3, "n": 1, "text": ""}, {"id": 1, "n": 0, "text": ""})
         mirror.send([({"pk": 1}, moved), ({"pk": 2}, event("d", before={"id": 2}))])
         has((3, 1, ""))
+
+
+def routes(house: House) -> None:
+    mirror = Mirror(house, "routed")
+    config = (
+        house.sink("routed") | UPSERTS | {"iceberg.tables.dynamic-enabled": "true", "iceberg.tables.route-field": "source.to"}
+    )
+    del config["iceberg.tables"]
+    routed = lambda table, change: change | {"source": {"to": f"db.{table}"}}
+    with case("change events keep several tables current, and each table's own rows decide the types of its columns"):
+        mirror.send([(1, routed("prices", event("c", {"id": 1, "n": 10}))), (1, routed("counts", event("c", {"id": 1, "n": 1})))])
+        mirror.send([(2, routed("prices", event("c", {"id": 2, "n": 10.5}))), (1, routed("prices", event("d")))])
+        house.copy("routed", "routed", config)
+        equal([house.rows(it) for it in ("prices", "counts")], [[{"id": 2, "n": 10.5}], [{"id": 1, "n": 1}]], "the rows")
+        equal(str(house.table("counts").schema().find_type("n")), "long", "the type")
+
+    mirror = Mirror(house, "lookalike")
+    with case("a plain row with a field op is no change event"), mirror.running({}):
+        mirror.change({1: {"op": "c"}, 2: {"op": "t"}})
+        mirror.check()
+
+
+def omitted_partition(house: House) -> None:
+    mirror, pyarrow = Mirror(house, "hive"), lake_readers.library("pyarrow")
+    house.create(mirror.name, COLUMNS)
+    with house.table(mirror.name).update_spec() as update:
+        update.add_identity("region")
+    table, manifests = house.table(mirror.name), lake_readers.library("pyiceberg.manifest")
+    path, schema = house.node.scratch / "hive.parquet", table.schema().select("id", "amount").as_arrow()
+    lake_readers.library("pyarrow.parquet").write_table(pyarrow.table({"id": [-1], "amount": [0]}, schema), path)
+    file = manifests.DataFile.from_args(
+        content=manifests.DataFileContent.DATA,
+        file_path=f"file://{path}",
+        file_format=manifests.FileFormat.PARQUET,
+        partition=lake_readers.library("pyiceberg.typedef").Record("north"),
+        record_count=1,
+        file_size_in_bytes=path.stat().st_size,
+    )
+    file.spec_id = table.spec().spec_id
+    with table.transaction() as transaction, transaction.update_snapshot().fast_append() as append:
+        append.append_data_file(file)
+    mirror.rows[-1] = {"id": -1, "region": "north", "amount": 0}
+    with case("compaction keeps the value of a partition column that an imported file omits"), mirror.running(ID_COLUMNS):
+        for key in range(5):
+            mirror.change({key: {"region": "north", "amount": key}})
+            mirror.arrive()
+        mirror.wait_until(lambda: "replace" in mirror.operations(), "a compaction")
+        mirror.check()
 
 
 def rejections(house: House) -> None:

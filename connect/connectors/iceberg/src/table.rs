@@ -38,11 +38,18 @@ pub(crate) struct Layout {
 
 impl Table {
     /// `config` is that of the catalog, and `property` has the offsets.
-    pub(crate) fn parse(name: Name, answer: Json, mut config: Config, property: &str) -> Result<Self, Fault> {
-        let members = answer["metadata"].as_object().into_iter().flatten();
+    pub(crate) fn parse(
+        name: Name,
+        mut answer: Json,
+        mut config: Config,
+        property: &str,
+    ) -> Result<Self, Fault> {
+        let mut members = answer["metadata"].take();
+        let references = members["refs"].clone();
         // These two grow with each commit, and are not needed.
-        let members = members.filter(|(name, _)| !matches!(name.as_str(), "snapshot-log" | "metadata-log"));
-        let mut members: Json = members.map(|(name, value)| (name.clone(), value.clone())).collect();
+        if let Json::Object(members) = &mut members {
+            members.retain(|name, _| !matches!(name.as_str(), "snapshot-log" | "metadata-log"));
+        }
         let (current, mut last_schema_id) = (members["current-schema-id"].clone(), 0);
         if let Some(Json::Array(schemas)) = members.get_mut("schemas") {
             last_schema_id = schemas.iter().filter_map(|it| it["schema-id"].as_i64()).max().unwrap_or(0);
@@ -58,7 +65,7 @@ impl Table {
             offsets: TableOffsets::parse(property, metadata.properties().get(property).map(String::as_str))?,
             version: json!([answer["metadata-location"], metadata.last_updated_ms()]),
             token: token_of(&answer).map(str::to_owned),
-            references: answer["metadata"]["refs"].clone(),
+            references,
             metadata,
             last_schema_id,
             config,

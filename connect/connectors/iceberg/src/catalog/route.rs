@@ -8,6 +8,8 @@ use web::client::header::{HeaderMap, HeaderName};
 use super::KEY_NAMES;
 
 const HEADERS: &str = "header.";
+/// About 150,000 snapshots: Iceberg's default retention of five days, with a commit every three seconds.
+const RESPONSE_BYTES_MAX: usize = 128 << 20;
 
 pub(super) struct Route {
     pub(super) service: Service,
@@ -29,7 +31,9 @@ impl Route {
             let (name, value) = header.ok_or_else(wrong)?;
             headers.insert(name, value);
         }
-        Ok(Self { service: Service::new(root.clone(), headers.clone(), settings, KEY_NAMES)?, root, headers })
+        let service =
+            Service::with_limit(root.clone(), headers.clone(), settings, KEY_NAMES, RESPONSE_BYTES_MAX)?;
+        Ok(Self { service, root, headers })
     }
 
     /// As [`Self::new`], for the settings that the catalog has completed. Credentials that TLS has protected stay protected.

@@ -24,7 +24,7 @@ impl Committer {
     ) -> Result<(), Fault> {
         let (stores, shape) = (&self.warehouse.stores, draft.shape.clone());
         for (location, rows) in found {
-            let file = &inventory.data[&location].file.entry.data_file;
+            let file = &inventory.data[&location].file;
             let mut reader = Reader::open(stores, table, file, &shape.layout.schema).await?;
             while let Some((first, batch)) = reader.next().await? {
                 let end = first + batch.num_rows() as u64;

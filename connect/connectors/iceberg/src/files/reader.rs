@@ -8,7 +8,7 @@ use arrow_schema::Fields;
 use bytes::Bytes;
 use connector::Fault;
 use iceberg::arrow::schema_to_arrow_schema;
-use iceberg::spec::{DataFile, DataFileFormat, SchemaRef};
+use iceberg::spec::{DataFileFormat, Literal, SchemaRef, Transform};
 use io::Blocking;
 use parquet::DecodeResult;
 use parquet::arrow::ProjectionMask;
@@ -18,6 +18,7 @@ use parquet::errors::ParquetError;
 use parquet::file::metadata::{PageIndexPolicy, ParquetMetaData, ParquetMetaDataPushDecoder};
 
 use super::adaptation::{adapted, id_of};
+use crate::inventory::LiveFile;
 use crate::library::unsupported;
 use crate::stores::{Source, Stores};
 use crate::table::Table;
@@ -33,6 +34,8 @@ pub(crate) struct Reader {
     decoder: Option<ParquetPushDecoder>,
     schema: SchemaRef,
     fields: Fields,
+    /// The columns of identity partitions, which a file can omit.
+    constants: Arc<[(i32, Literal)]>,
     position: u64,
     rows: u64,
 }
@@ -48,9 +51,10 @@ impl Reader {
     pub(crate) async fn open(
         stores: &Stores,
         table: &Table,
-        entry: &DataFile,
+        LiveFile { entry, layout }: &LiveFile,
         schema: &SchemaRef,
     ) -> Result<Self, Fault> {
+        let entry = &entry.data_file;
         let (location, size) = (entry.file_path().to_owned(), entry.file_size_in_bytes());
         if entry.file_format() != DataFileFormat::Parquet {
             return Err(unsupported(format!("{location} is not a Parquet file")));
@@ -60,16 +64,23 @@ impl Reader {
         let decoder = decoder(file.metadata(size).await?, schema).map_err(|error| file.corrupt(error))?;
         let fields = schema_to_arrow_schema(schema).map_err(unsupported)?.fields;
         let (schema, rows) = (schema.clone(), entry.record_count());
-        Ok(Self { file, decoder: Some(decoder), schema, fields, position: 0, rows })
+        let partition = layout.spec.fields().iter().zip(entry.partition().iter());
+        let identities = partition.filter(|(field, _)| field.transform == Transform::Identity);
+        let constants =
+            identities.filter_map(|(field, value)| Some((field.source_id, value?.clone()))).collect();
+        Ok(Self { file, decoder: Some(decoder), schema, fields, constants, position: 0, rows })
     }
 
     /// The position of the next row in the file, and rows from there on. The reader is useless after a fault.
     pub(crate) async fn next(&mut self) -> Result<Option<(u64, RecordBatch)>, Fault> {
         while let Some(mut decoder) = self.decoder.take() {
-            let (schema, fields) = (self.schema.clone(), self.fields.clone());
+            let (schema, fields, constants) =
+                (self.schema.clone(), self.fields.clone(), self.constants.clone());
             let decoding = move || {
                 let step = match decoder.try_decode()? {
-                    DecodeResult::Data(batch) => DecodeResult::Data(adapted(batch, &schema, &fields)?),
+                    DecodeResult::Data(batch) => {
+                        DecodeResult::Data(adapted(batch, (&schema, &constants), &fields)?)
+                    }
                     other => other,
                 };
                 Ok((decoder, step))

@@ -13,13 +13,13 @@ use iceberg::arrow::schema_to_arrow_schema;
 use iceberg::compression::CompressionCodec;
 use iceberg::metadata_columns::{RESERVED_FIELD_ID_POS, delete_file_path_field, delete_file_pos_field};
 use iceberg::puffin::{Blob, DELETION_VECTOR_V1, PuffinWriter};
-use iceberg::spec::{DataFile, DataFileBuilder, DataFileFormat, Schema, SchemaRef};
+use iceberg::spec::{DataFileBuilder, DataFileFormat, Schema, SchemaRef};
 use iceberg::writer::file_writer::ParquetWriterBuilder;
 use parquet::basic::{Compression, ZstdLevel};
 use parquet::file::properties::WriterProperties;
 use roaring::RoaringTreemap;
 
-use super::Positions;
+use super::{LiveFile, Positions};
 use crate::files::{Encoder, Reader};
 use crate::library::{self, unsupported};
 use crate::stores::Stores;
@@ -35,7 +35,8 @@ static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
     Schema::builder().with_fields(fields).build().expect("the specification has this schema").into()
 });
 
-pub(super) async fn read(table: &Table, file: &DataFile, stores: &Stores) -> Result<Positions, Fault> {
+pub(super) async fn read(table: &Table, live: &LiveFile, stores: &Stores) -> Result<Positions, Fault> {
+    let file = &live.entry.data_file;
     let corrupt = || unsupported(format!("the deletes in {} are corrupt", file.file_path()));
     if file.file_format() == DataFileFormat::Puffin {
         let number = |it: Option<i64>| u64::try_from(it?).ok();
@@ -45,7 +46,7 @@ pub(super) async fn read(table: &Table, file: &DataFile, stores: &Stores) -> Res
         let blob = stores.source(table, file.file_path()).await?.read(start..start + size).await?;
         return Ok([file.referenced_data_file().zip(parse_vector(&blob)).ok_or_else(corrupt)?].into());
     }
-    let (mut reader, mut found) = (Reader::open(stores, table, file, &SCHEMA).await?, Positions::new());
+    let (mut reader, mut found) = (Reader::open(stores, table, live, &SCHEMA).await?, Positions::new());
     while let Some((_, batch)) = reader.next().await? {
         let locations = batch.column(0).as_string::<i32>();
         let rows = Vec::from_iter(batch.column(1).as_primitive::<Int64Type>().values().iter().enumerate());

@@ -83,7 +83,7 @@ impl Inventory {
                     let id = id_of(&file.entry.data_file);
                     let positions = match self.deletes.get(&id) {
                         Some(known) => known.positions.clone(),
-                        None => deletes::read(table, &file.entry.data_file, stores).await?.into(),
+                        None => deletes::read(table, &file, stores).await?.into(),
                     };
                     next.deletes.insert(id, Deletes { file, positions });
                 }

@@ -48,7 +48,7 @@ impl Rewrite {
             if deleted.range_cardinality(..source.entry.record_count()) == source.entry.record_count() {
                 continue;
             }
-            let mut reader = Reader::open(stores, table, &source.entry.data_file, &shape.written).await?;
+            let mut reader = Reader::open(stores, table, &source, &shape.written).await?;
             while let Some((first, mut batch)) = reader.next().await? {
                 if table.metadata.format_version() >= FormatVersion::V3 {
                     batch = with_lineage(&batch, first, &source.entry).map_err(unsupported)?;

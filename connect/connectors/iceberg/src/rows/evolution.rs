@@ -18,20 +18,24 @@ type Change<T> = Result<Option<T>, DataError>;
 struct Evolution<'a> {
     matching: &'a Matching,
     identifiers: Vec<i32>,
-    /// By the ids of new columns without a schema: what their values in this record have in common.
+    /// By the ids of new columns without a schema: what their values have in common.
     inferred: BTreeMap<i32, Scalar>,
     last_id: i32,
     columns: usize,
     depth: usize,
+    adds_columns: bool,
 }
 
-/// New columns get ids above `last_id`.
-pub(crate) fn widened(
+/// The schema for the first of `rows`. New columns get ids above `last_id`. Iceberg cannot turn integers into fractions later, so the
+/// other rows widen the types that are inferred for these columns.
+pub(crate) fn widened<'a>(
     old: Option<&Schema>,
     last_id: i32,
-    part: Part<'_>,
+    rows: impl IntoIterator<Item = Part<'a>>,
     matching: &Matching,
 ) -> Change<Schema> {
+    let mut rows = rows.into_iter();
+    let Some(first) = rows.next() else { return Ok(None) };
     let mut evolution = Evolution {
         matching,
         identifiers: old.iter().flat_map(|old| old.identifier_field_ids()).collect(),
@@ -39,8 +43,16 @@ pub(crate) fn widened(
         last_id,
         columns: old.map_or(0, |old| old.field_id_to_fields().len()),
         depth: 0,
+        adds_columns: true,
     };
-    let Some(fields) = evolution.fields(old.map(Schema::as_struct), part)? else { return Ok(None) };
+    let Some(mut kind) = evolution.fields(old.map(Schema::as_struct), first)?.map(StructType::new) else {
+        return Ok(None);
+    };
+    evolution.adds_columns = false;
+    for row in rows.filter(|row| row.schema.is_none()) {
+        kind = evolution.fields(Some(&kind), row)?.map_or(kind, StructType::new);
+    }
+    let fields = kind.fields().to_vec();
     let schema =
         Schema::builder().with_fields(fields).with_identifier_field_ids(evolution.identifiers).build();
     schema
@@ -86,6 +98,9 @@ impl Evolution<'_> {
     }
 
     fn field(&mut self, old: Option<&NestedField>, name: &str, part: Part<'_>) -> Change<NestedField> {
+        if old.is_none() && !self.adds_columns {
+            return Ok(None);
+        }
         self.depth += 1;
         let kind = self.kind(old, part)?;
         self.depth -= 1;

@@ -102,7 +102,7 @@ fn a_column_rounds_only_with_the_setting_that_its_error_names() {
 #[test]
 fn a_double_with_17_digits_creates_a_double_column() {
     let table =
-        widened(None, 0, Part::of(&data(r#"{"a":52.520007999999997}"#)), &matching()).unwrap().unwrap();
+        widened(None, 0, [Part::of(&data(r#"{"a":52.520007999999997}"#))], &matching()).unwrap().unwrap();
     assert_eq!(table.field_by_name("a").unwrap().field_type.to_string(), "double");
 }
 
@@ -154,13 +154,16 @@ fn the_times_of_debezium_share_a_column_in_any_unit() {
         let schema = connect_model::Schema::structure([Field::new("a", time)]).unwrap();
         Data::new(schema, Value::Struct(vec![Value::Int64(7)]))
     };
-    let table = widened(None, 0, Part::of(&record("Timestamp")), &matching()).unwrap().unwrap();
+    let table = widened(None, 0, [Part::of(&record("Timestamp"))], &matching()).unwrap().unwrap();
     assert_eq!(table.field_by_name("a").unwrap().field_type.to_string(), "timestamp");
     for (name, micros) in [("Timestamp", 7000), ("MicroTimestamp", 7)] {
         let row = Row::of(Part::of(&record(name)), &table, &matching()).unwrap();
         assert_eq!(row.cells, Struct::from_iter([Some(Literal::long(micros))]));
     }
-    assert_eq!(widened(Some(&schema("int")), 1, Part::of(&record("MicroTimestamp")), &matching()), Ok(None));
+    assert_eq!(
+        widened(Some(&schema("int")), 1, [Part::of(&record("MicroTimestamp"))], &matching()),
+        Ok(None)
+    );
 }
 
 #[test]
@@ -173,7 +176,7 @@ fn a_column_takes_one_field_by_any_of_its_names() {
 #[test]
 fn only_values_with_a_type_add_columns() {
     let record = data(r#"{"A":1,"none":[null,{}],"list":[{"x":1},{"x":1.5,"y":""}]}"#);
-    let wider = widened(Some(&schema("int")), 7, Part::of(&record), &matching()).unwrap().unwrap();
+    let wider = widened(Some(&schema("int")), 7, [Part::of(&record)], &matching()).unwrap().unwrap();
     let kind = |name| {
         wider
             .field_by_name(name)
@@ -184,7 +187,7 @@ fn only_values_with_a_type_add_columns() {
         ["a", "A", "none", "list.x", "list.y"].map(kind),
         ["1 int true", "", "", "8 double false", "10 string false"]
     );
-    assert_eq!(widened(Some(&wider), 11, Part::of(&record), &matching()), Ok(None));
+    assert_eq!(widened(Some(&wider), 11, [Part::of(&record)], &matching()), Ok(None));
 }
 
 #[test]
@@ -197,7 +200,7 @@ fn a_new_column_holds_all_numbers_of_its_record() {
         ("1e300,9007199254740993", "string"),
     ] {
         let record = data(&format!(r#"{{"a":[{numbers}]}}"#));
-        let table = widened(None, 0, Part::of(&record), &matching()).unwrap().unwrap();
+        let table = widened(None, 0, [Part::of(&record)], &matching()).unwrap().unwrap();
         let found = table.field_by_name("a.element").unwrap().field_type.to_string();
         assert_eq!(found.replace(' ', ""), wanted.replace(' ', ""));
         assert!(Row::of(Part::of(&record), &table, &matching()).is_ok(), "{numbers}");
@@ -205,14 +208,23 @@ fn a_new_column_holds_all_numbers_of_its_record() {
 }
 
 #[test]
+fn later_rows_widen_a_new_column_and_add_none() {
+    let rows =
+        [r#"{"a":10,"b":{"c":1}}"#, r#"{"a":"x","d":1}"#, r#"{"a":10.50,"b":{"c":2,"e":1}}"#].map(data);
+    let table = widened(None, 0, rows.iter().map(Part::of), &matching()).unwrap().unwrap();
+    let kind = |name| table.field_by_name(name).map(|it| it.field_type.to_string()).unwrap_or_default();
+    assert_eq!(["a", "b.c", "b.e", "d"].map(kind), ["double", "long", "", ""]);
+}
+
+#[test]
 fn a_record_cannot_make_a_table_unusable() {
     let deep = format!("{}1{}", r#"{"a":"#.repeat(100), "}".repeat(100));
     let wide = Vec::from_iter((0..1001).map(|at| format!(r#""{at}":[1]"#))).join(",");
     for json in [&deep, &format!("{{{wide}}}"), r#"{"":1}"#, r#"{"a.b":1,"a":{"b":1}}"#] {
-        assert!(widened(None, 1, Part::of(&data(json)), &matching()).is_err(), "{json:.40}");
+        assert!(widened(None, 1, [Part::of(&data(json))], &matching()).is_err(), "{json:.40}");
     }
     let exact = Matching { ignores_case: false, ..matching() };
-    assert!(widened(Some(&schema("int")), 1, Part::of(&data(r#"{"A":1}"#)), &exact).is_err());
+    assert!(widened(Some(&schema("int")), 1, [Part::of(&data(r#"{"A":1}"#))], &exact).is_err());
 }
 
 #[test]

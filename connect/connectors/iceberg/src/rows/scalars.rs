@@ -30,6 +30,9 @@ pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounding: Rounding) -
         || matches!(part.value, Value::Float32(_) | Value::Float64(_));
     let remedy = match convert(part, kind, true).filter(|_| is_approximate) {
         Some(cell) if rounding == Rounding::Approximate => return Ok(cell),
+        Some(_) if matches!(kind, To::Int | To::Long) => {
+            "; Iceberg cannot give the column a fraction, so write to a new table in which it is a double or a decimal"
+        }
         Some(_) => "; milena.rounding=approximate rounds it",
         None if is_timestamp && part.value.as_i64().is_some() => {
             "; if it does not count milliseconds, convert it with TimestampConverter and unix.precision"

@@ -1,6 +1,6 @@
 //! The keys of Java's sink, and some own ones.
 
-use connect_model::settings::{Key, Rounding};
+use connect_model::settings::{Key, Placeholder, Rounding};
 
 const NO_COORDINATOR: &str = "Each task commits its own files, without a coordinator.";
 const ONLY_REST: &str = "The catalog has to serve Iceberg's REST API.";
@@ -33,6 +33,7 @@ pub(crate) const KEYS: &[Key] = &[
         "iceberg.tables.default-id-columns",
         "The key columns for upserts, and the identifier fields of new tables. For upserts, the default is the table's identifier fields, and for a new table the fields of the record key.",
     ),
+    Placeholder::READER_KEY,
     Key::boolean(
         "milena.maintenance.enabled",
         "Whether the sink compacts files, expires its snapshots and deletes their unused files. The default is true for upserts.",

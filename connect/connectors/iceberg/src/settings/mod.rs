@@ -7,7 +7,7 @@ mod routing;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use connect_model::settings::{Config, FromSetting, Problems, Rounding, Settings};
+use connect_model::settings::{Config, FromSetting, Placeholder, Problems, Rounding, Settings};
 
 use self::creation::Creation;
 pub(crate) use self::keys::KEYS;
@@ -26,6 +26,7 @@ pub(crate) struct Rules {
     pub(crate) snapshot_property: String,
     pub(crate) routing: Routing,
     pub(crate) matching: Matching,
+    pub(crate) placeholder: Placeholder,
     pub(crate) creates: bool,
     pub(crate) evolves: bool,
     pub(crate) upserts: bool,
@@ -78,6 +79,7 @@ impl Rules {
                 rounding: settings.get(Rounding::KEY)?,
                 aliases: BTreeMap::new(),
             },
+            placeholder: Placeholder::read(settings)?,
             creates: settings.get("iceberg.tables.auto-create-enabled")?,
             evolves: evolves == Some(true),
             upserts: settings.get(UPSERTS)?,

@@ -34,7 +34,7 @@ impl IcebergSink {
             for _ in 0..RECORDS_PER_CHECK {
                 let Some(record) = records.front() else { return Ok(()) };
                 let (origin, input) = (record.origin.clone(), self.input_of(&record.origin)?);
-                match self.add(record, &input, feedback).await {
+                match self.add(records, &input, feedback).await {
                     Ok(()) => drop(records.pop_front()),
                     Err(Refusal::Fault(fault)) => return Err(fault),
                     Err(Refusal::Bad(error)) => {
@@ -78,19 +78,21 @@ impl IcebergSink {
         })
     }
 
+    /// Takes the first of the waiting records.
     async fn add(
         &mut self,
-        SinkRecord { record, origin }: &SinkRecord,
+        waiting: &VecDeque<SinkRecord>,
         input: &Input,
         feedback: &mut Feedback,
     ) -> Result<(), Refusal> {
+        let SinkRecord { record, origin } = &waiting[0];
         let (warehouse, rules, mut changes) = (&self.warehouse, &self.warehouse.rules, Vec::new());
         let event = match &record.value {
             value if rules.upserts => Event::of(value)?,
             value if value.value.is_null() => return Err(DataError::new(TOMBSTONE).into()),
             value => Event::Row { after: Part::of(value), before: None },
         };
-        let sample = event.row().map(|row| Sample { row, key: &record.key });
+        let sample = event.row().map(|row| Sample { row, key: &record.key, waiting });
         let names = rules.routing.tables_of(&record.value, rules.matching.nulls)?;
         let lane = self.lanes.get_mut(&origin.partition).expect("the input is that of a lane");
         for name in &names {
@@ -120,7 +122,7 @@ impl IcebergSink {
                 (None, _) => None,
             };
             let omitted = row.as_ref().map_or(0, |row| row.omitted);
-            changes.push((name, event.change(record, row, &draft.shape)?, omitted));
+            changes.push((name, event.change(record, row, &draft.shape, &rules.placeholder)?, omitted));
         }
         // An earlier task may have rejected this record, so dedupe must not count its id as delivered.
         feedback.dropped.extend((changes.is_empty() && !names.is_empty()).then(|| origin.clone()));

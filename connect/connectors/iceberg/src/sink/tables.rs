@@ -1,9 +1,9 @@
 //! Loads, creates and evolves tables as records need them. A record that does not fit the new schema changes nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use connect_model::{Data, DataError};
-use connector::Fault;
+use connector::{Fault, SinkRecord};
 use iceberg::spec::Schema;
 use serde_json::json;
 
@@ -13,10 +13,12 @@ use crate::draft::Draft;
 use crate::name::Name;
 use crate::rows::{Part, Row, schema_json, widened};
 use crate::table::Table;
-use crate::upserts::key_names;
+use crate::upserts::{Event, key_names};
 
 /// Other tasks can change the schema at the same time.
 const EVOLUTIONS_MAX: usize = 5;
+/// So many waiting records decide the type of a new column.
+const SAMPLES_MAX: usize = 1000;
 
 /// Why a record is not taken.
 pub(super) enum Refusal {
@@ -29,6 +31,8 @@ pub(super) enum Refusal {
 pub(super) struct Sample<'a> {
     pub(super) row: Part<'a>,
     pub(super) key: &'a Data,
+    /// The first one has the row.
+    pub(super) waiting: &'a VecDeque<SinkRecord>,
 }
 
 impl Warehouse {
@@ -64,8 +68,9 @@ impl Warehouse {
             {
                 return Ok(row?);
             }
-            let Some(wider) = widened(Some(schema), draft.table.metadata.last_column_id(), part, matching)?
-            else {
+            let (last_id, rows) =
+                (draft.table.metadata.last_column_id(), self.rows(&draft.table.name, sample));
+            let Some(wider) = widened(Some(schema), last_id, rows, matching)? else {
                 draft.fitting = part.schema.cloned();
                 return Ok(row?);
             };
@@ -82,6 +87,16 @@ impl Warehouse {
         }
         Err(Fault::temporary("other writers keep changing the table while its schema needs new columns")
             .into())
+    }
+
+    /// The row of a sample, and the later rows for the same table.
+    fn rows<'a>(&self, name: &Name, sample: Sample<'a>) -> impl Iterator<Item = Part<'a>> {
+        let (rules, values) = (&self.rules, sample.waiting.iter().map(|it| &it.record.value));
+        let is_routed = move |value: &&Data| {
+            rules.routing.tables_of(value, rules.matching.nulls).is_ok_and(|names| names.contains(name))
+        };
+        let row = |value| if rules.upserts { Event::of(value).ok()?.row() } else { Some(Part::of(value)) };
+        std::iter::once(sample.row).chain(values.take(SAMPLES_MAX).skip(1).filter(is_routed).filter_map(row))
     }
 
     pub(super) fn missing(&self) -> Refusal {
@@ -111,12 +126,16 @@ impl Warehouse {
         }
     }
 
-    async fn table(&self, name: &Name, Sample { row, key }: Sample<'_>) -> Result<Table, Refusal> {
+    async fn table(
+        &self,
+        name: &Name,
+        sample @ Sample { row, key, .. }: Sample<'_>,
+    ) -> Result<Table, Refusal> {
         if let Some(table) = self.existing(name).await? {
             return Ok(table);
         }
         let (creation, schema) =
-            (&self.rules.of(name).creation, widened(None, 0, row, &self.rules.matching)?);
+            (&self.rules.of(name).creation, widened(None, 0, self.rows(name, sample), &self.rules.matching)?);
         let schema =
             schema.ok_or_else(|| DataError::new("a new table needs a struct or an object with a value"))?;
         let mut identifiers = creation.identifiers.clone();

@@ -134,8 +134,10 @@ impl Changes {
         let [from, to] = [old, new].map(|it| it.layout.schema.as_struct().fields());
         for Waiting { row, lacking } in self.waiting.values_mut() {
             let batch = rows::batch(&old.columns, vec![row.cells.clone()]).map_err(unsupported)?;
-            row.cells =
-                first_row(adapted(batch, &new.layout.schema, &new.columns).map_err(unsupported)?, new)?;
+            row.cells = first_row(
+                adapted(batch, (&new.layout.schema, &[]), &new.columns).map_err(unsupported)?,
+                new,
+            )?;
             *lacking =
                 lacking.iter().filter_map(|at| to.iter().position(|it| it.id == from[*at].id)).collect();
         }
@@ -160,7 +162,7 @@ impl Changes {
                 }
             }
             (None, Some(Latest::Row(place))) => {
-                let earlier = adapted(files.row(*place)?, &shape.layout.schema, &shape.columns);
+                let earlier = adapted(files.row(*place)?, (&shape.layout.schema, &[]), &shape.columns);
                 return self.write(key, new, Some(earlier.map_err(unsupported)?), shape, files);
             }
             (None, None) if !self.truncates => self.set(key, Latest::Deleted, files),

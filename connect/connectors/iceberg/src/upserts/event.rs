@@ -1,18 +1,11 @@
 //! What a record does to a table: a change event of Debezium, a plain row, or a tombstone.
 
-use base64::prelude::{BASE64_STANDARD, Engine};
+use connect_model::settings::Placeholder;
 use connect_model::{Data, DataError, Record, Value};
 
 use super::Change;
 use crate::rows::{Part, Row};
 use crate::shape::Shape;
-
-const UNAVAILABLE: &str = "__debezium_unavailable_value";
-/// The placeholder as an `hstore` in JSON, and as a UUID.
-const DERIVED: [&str; 2] = [
-    r#"{"__debezium_unavailable_value":"__debezium_unavailable_value"}"#,
-    "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
-];
 
 pub(crate) enum Event<'a> {
     Row { after: Part<'a>, before: Option<Part<'a>> },
@@ -56,6 +49,7 @@ impl<'a> Event<'a> {
         record: &Record,
         row: Option<Row>,
         shape: &Shape,
+        placeholder: &Placeholder,
     ) -> Result<Change, DataError> {
         let Some(columns) = &shape.key else {
             let row = row.expect("without upserts, each record is a row");
@@ -71,7 +65,7 @@ impl<'a> Event<'a> {
                 let key = columns.of_row(&row.cells)?;
                 let former = in_before(before).filter(|former| *former != key && in_key().is_err());
                 let placeholders =
-                    after.members().into_iter().flatten().filter(|it| is_unavailable(it.1.value));
+                    after.members().into_iter().flatten().filter(|it| placeholder.matches(it.1.value));
                 let table = shape.layout.schema.as_struct().fields();
                 let lacking = placeholders.filter_map(|(name, _)| matching.find(table, name, 0)).collect();
                 Ok(Change::Upsert { key, former, partition: shape.partitioner.of(&row.cells)?, row, lacking })
@@ -89,22 +83,4 @@ impl<'a> Event<'a> {
 /// The key columns of a new table without `id-columns`.
 pub(crate) fn key_names(key: &Data) -> Vec<String> {
     Part::of(key).members().into_iter().flatten().map(|(name, _)| name.to_owned()).collect()
-}
-
-/// Whether this is Debezium's placeholder for a large value that an update has not changed.
-fn is_unavailable(value: &Value) -> bool {
-    let in_base64 = |text: &str| text.len() == 40 && text == BASE64_STANDARD.encode(UNAVAILABLE);
-    let number = |item: &Value| match *item {
-        Value::Float32(number) => Some(number.into()),
-        Value::Float64(number) => Some(number),
-        _ => item.as_i64().map(|number| number as f64),
-    };
-    match value {
-        Value::String(text) => text == UNAVAILABLE || DERIVED.contains(&text.as_str()) || in_base64(text),
-        Value::Bytes(bytes) => bytes == UNAVAILABLE.as_bytes(),
-        Value::Map(map) => map.len() == 1 && map.get(UNAVAILABLE).is_some(),
-        Value::Array(items) if items.len() == 1 => is_unavailable(&items[0]),
-        Value::Array(items) => items.iter().map(number).eq(UNAVAILABLE.bytes().map(|it| Some(f64::from(it)))),
-        _ => false,
-    }
 }

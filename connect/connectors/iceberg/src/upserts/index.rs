@@ -14,7 +14,7 @@ use types::Mutex;
 use super::keys::{KeyColumns, KeyHash, ROW_BITS};
 use super::runs::Runs;
 use crate::files::Reader;
-use crate::inventory::Inventory;
+use crate::inventory::{Inventory, LiveFile};
 use crate::library::unsupported;
 use crate::stores::Stores;
 use crate::table::Table;
@@ -63,7 +63,7 @@ impl KeyIndex {
                 return Ok(false);
             }
             let mut reader = Reader::open(stores, table, file, &self.columns.schema).await?;
-            let first = self.state.lock().begin(file)?;
+            let first = self.state.lock().begin(&file.entry.data_file)?;
             while let Some((position, batch)) = reader.next().await? {
                 let columns = self.columns.clone();
                 self.with_files(move |State { runs, files, .. }| {
@@ -133,14 +133,14 @@ impl State {
     }
 
     /// Forgets the files that are gone, and returns those that are new.
-    fn missing<'a>(&mut self, inventory: &'a Inventory) -> Vec<&'a DataFile> {
+    fn missing<'a>(&mut self, inventory: &'a Inventory) -> Vec<&'a LiveFile> {
         if self.next_row > ROW_MASK / 2 {
             *self = Self::new(self.directory.clone());
         }
         self.files.retain(|_, known| known.is_complete && inventory.data.contains_key(&known.location));
         let known = BTreeSet::from_iter(self.files.values().map(|it| &it.location));
         let new = inventory.data.iter().filter(|(location, _)| !known.contains(location));
-        new.map(|(_, rows)| &rows.file.entry.data_file).collect()
+        new.map(|(_, rows)| &*rows.file).collect()
     }
 
     /// The number of the file's first row.
