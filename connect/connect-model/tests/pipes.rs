@@ -188,6 +188,32 @@ fn a_record_without_a_key_or_a_run_that_kept_keys_does_not_end_the_checks() {
     assert!(is_unsafe(pass_with(&mut hashing, "k", row, &headers), "shows its value"));
 }
 
+#[test]
+fn a_header_that_only_some_records_have_does_not_show_a_hidden_field() {
+    let (row, mut masking) = (r#"{"email":"a@b.c"}"#, pipe(&[("mask", "email")]));
+    let headers = |pairs: &[(&'static str, &'static str)]| {
+        Headers::from_iter(pairs.iter().map(|(name, value)| ((*name).into(), Some((*value).into()))))
+    };
+    assert!(pass_with(&mut masking, "", row, &headers(&[("trace", "1")])).is_ok());
+    let both = headers(&[("to", "x"), ("trace", "2"), ("to", "a@b.c")]);
+    assert!(is_unsafe(pass_with(&mut masking, "", row, &both), "the header to shows its value"));
+
+    // A later task knows that this is chance.
+    let (facts, mut later) = (masking.take_facts(), pipe(&[("mask", "email")]));
+    let chance = headers(&[("trace", "a@b.c")]);
+    assert!(pass_with(&mut later, "", row, &chance).is_err());
+    later.recall(&|id| facts.iter().any(|fact| fact == id));
+    assert!(pass_with(&mut later, "", row, &chance).is_ok());
+}
+
+#[test]
+fn the_placeholder_for_an_unchanged_value_is_not_masked() {
+    let mut pipe = pipe(&[("mask", "a,b"), ("truncate", "c:1"), ("unavailable.value.placeholder", "same")]);
+    let row = r#"{"a":["same"],"b":"__debezium_unavailable_value","c":"same"}"#;
+    assert_eq!(value(&mut pipe, row), row);
+    assert_eq!(value(&mut pipe, r#"{"a":{"same":"x"},"b":"x","c":"xy"}"#), r#"{"a":{},"b":"****","c":"x"}"#);
+}
+
 /// Avro writes the length 24 as the digit 0, and the integer 17 as 0x22.
 #[test]
 fn a_key_whose_schema_has_no_subject_is_searched_for_the_value() {

@@ -12,17 +12,24 @@ use crate::shape::{
     Expansion, Form, Language, Member, Outcome, Rules, Shape, failed, has_text_keys, object, part,
 };
 
+/// The name of the struct that stands for several branches, with a field for each.
+pub const JSON_SCHEMA_UNION: &str = "io.confluent.connect.json.OneOf";
 const LABELS: Names = ["title", "description"];
 const INDEX: &str = "connect.index";
 const KIND: &str = "connect.type";
 
 pub(crate) fn text(rules: Rules, schema: &Schema) -> Outcome<String> {
-    Ok(print(rules, schema, None)?.to_string())
+    Ok(print(rules.closes_objects, schema, None)?.to_string())
+}
+
+/// A Connect schema as a JSON Schema; `None` if it is invalid.
+pub fn json_schema_of(schema: &Schema) -> Option<Json> {
+    print(false, schema, None).ok()
 }
 
 /// `index` is the position of a field.
-fn print(rules: Rules, schema: &Schema, index: Option<i64>) -> Outcome<Json> {
-    let (kind, items) = (schema.kind(), || print(rules, part(schema.items())?, None));
+fn print(closes_objects: bool, schema: &Schema, index: Option<i64>) -> Outcome<Json> {
+    let (kind, items) = (schema.kind(), || print(closes_objects, part(schema.items())?, None));
     let (word, parts) = match kind {
         Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => ("integer", None),
         Type::Bytes if schema.logical().is_none() => ("string", None),
@@ -35,12 +42,12 @@ fn print(rules: Rules, schema: &Schema, index: Option<i64>) -> Outcome<Json> {
                 Field::new("key", part(schema.keys())?.clone()),
                 Field::new("value", part(schema.items())?.clone()),
             ];
-            ("array", Some(("items", print(rules, &Schema::structure(entry)?, None)?)))
+            ("array", Some(("items", print(closes_objects, &Schema::structure(entry)?, None)?)))
         }
         Type::Struct => {
-            let fields = (0..)
-                .zip(schema.fields())
-                .map(|(index, field)| Ok((field.name(), print(rules, field.schema(), Some(index))?)));
+            let fields = (0..).zip(schema.fields()).map(|(index, field)| {
+                Ok((field.name(), print(closes_objects, field.schema(), Some(index))?))
+            });
             ("object", Some(("properties", object(fields.collect::<Outcome<Vec<_>>>()?))))
         }
     };
@@ -48,7 +55,7 @@ fn print(rules: Rules, schema: &Schema, index: Option<i64>) -> Outcome<Json> {
     members.extend((kind != Type::Struct && word != kind.name()).then(|| (KIND, kind.name().into())));
     members.extend(labels::properties(schema, LABELS).into_iter().chain(parts));
     members.extend(
-        (kind == Type::Struct && rules.closes_objects).then_some(("additionalProperties", Json::Bool(false))),
+        (kind == Type::Struct && closes_objects).then_some(("additionalProperties", Json::Bool(false))),
     );
     members.extend(default_of(Language::Json, schema).map(|default| ("default", default)));
     if schema.is_optional() {
@@ -142,7 +149,6 @@ impl<'a> Parser<'a> {
     }
 
     fn union(&mut self, nodes: &'a [Json], document: &'a Json, depth: usize) -> Outcome<Shape> {
-        const NAME: &str = "io.confluent.connect.json.OneOf";
         let others = nodes.iter().filter(|node| labels::text(node, "type") != Some("null"));
         let shapes = others.map(|node| self.shape(node, document, depth)).collect::<Outcome<Vec<_>>>()?;
         let allows_null = shapes.len() < nodes.len() || shapes.iter().any(|shape| shape.schema.is_optional());
@@ -150,9 +156,10 @@ impl<'a> Parser<'a> {
             Ok([only]) => only,
             Err(shapes) => {
                 let branches = (0..).zip(shapes).map(|(at, shape)| {
-                    Member::new(&format!("{NAME}.field.{at}"), shape.with(Schema::optional))
+                    Member::new(&format!("{JSON_SCHEMA_UNION}.field.{at}"), shape.with(Schema::optional))
                 });
-                Shape::structure(branches.collect(), Form::Union)?.with(|schema| schema.named(NAME))
+                Shape::structure(branches.collect(), Form::Union)?
+                    .with(|schema| schema.named(JSON_SCHEMA_UNION))
             }
         };
         Ok(shape.with(|schema| schema.optional_if(allows_null)))

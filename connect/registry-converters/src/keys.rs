@@ -28,7 +28,7 @@ macro_rules! keys {
             Key::class("key.subject.name.strategy", "`TopicNameStrategy`, `RecordNameStrategy` or `TopicRecordNameStrategy`.").default("TopicNameStrategy"),
             Key::class("value.subject.name.strategy", "The strategy for the subjects of values.").default("TopicNameStrategy"),
             Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("true"),
-            Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
+            Key::boolean("ignore.unknown.fields", "Whether a field that is not in the registered schema is dropped. Otherwise the record is bad.").default("false"),
             Rounding::key("The values that the type in a registered schema may round: `approximate` are floats. Others are bad records."),
             Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),
             Key::string("proxy.host", "A proxy for the registry. Without a value, the worker's variable `https_proxy` counts."),

@@ -127,7 +127,7 @@ fn unions_and_enums_of_other_writers_are_read() {
     );
     let json = r##"{"properties":{"a":{"$ref":"#/definitions/a"},"b":{},"c":{"type":"string"}},"definitions":{"a":{"type":["null","integer"]}}}"##;
     assert_eq!(read(Language::Json, json, r#"{"a":1,"b":[2]}"#), r#"{"a":1,"b":"[2]","c":null}"#);
-    assert!(read(Language::Json, json, r#"{"d":1}"#).starts_with("field d: the schema lacks it"));
+    assert!(read(Language::Json, json, r#"{"d":1}"#).starts_with("field d: it is not in the schema"));
 }
 
 #[test]

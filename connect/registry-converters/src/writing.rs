@@ -198,7 +198,7 @@ impl<'a> Shaped<'a> {
             return Ok(());
         }
         let unknown = fields.names().into_iter().filter(|name| self.shape.schema.field(name).is_none()).min();
-        let lacking = || failed("the registered schema lacks it; ignore.unknown.fields=true drops it");
+        let lacking = || failed("it is not in the registered schema; ignore.unknown.fields=true drops it");
         unknown.map_or(Ok(()), |name| Err(lacking().in_field(name)))
     }
 

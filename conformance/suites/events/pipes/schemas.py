@@ -67,6 +67,50 @@ def untyped_members(site: Site) -> None:
     guaranteed(read(site, "untyped-out", "JSON"), [value("****")], "the record")
 
 
+def json_constraints(site: Site) -> None:
+    """a derived JSON Schema keeps untyped members and the constraints of unchanged fields, also behind a shared $ref"""
+    email = {"type": "string", "title": "Email", "pattern": "@"}
+    person = {"type": "object", "properties": {"email": email, "age": {"type": "integer"}}, "required": ["email", "age"]}
+    link, state = {"$ref": "#/definitions/person"}, {"enum": ["NEW", "PAID"]}
+    properties = {"buyer": link, "seller": link, "state": state, "card": {"type": "string"}, "note": email, "any": {}}
+    schema = {"title": "A", "type": "object", "properties": properties, "required": ["card"], "definitions": {"person": person}}
+    ann = {"email": "a@b.c", "age": 30}
+    order = {"buyer": ann, "seller": ann, "state": "NEW", "card": "41", "any": {"a": [1]}}
+    write(site, "strict", "JSON", json.dumps(schema | {"additionalProperties": False}), order)
+    with site.pipe("strict", "--mask", "buyer.email,state", "--drop", "card,buyer.age", "--set", "old=value.buyer.age > 20"):
+        site.settle("strict")
+    expected = {"buyer": {"email": "****"}, "seller": ann, "state": "****", "any": {"a": [1]}, "old": True}
+    guaranteed(read(site, "strict-out", "JSON"), [expected], "the record")
+    derived = site.latest("strict-out-value")
+    kept = [derived["properties"][name] for name in ("seller", "note", "any")]
+    equal((kept, derived["definitions"], derived["required"]), ([link, email, {}], {"person": person}, []), "the schema")
+
+
+def undeclared_members(site: Site) -> None:
+    """a member that its JSON Schema does not declare makes a bad record, or is dropped on request"""
+    inner = {"type": "object", "properties": {"n": {"type": "integer"}}}
+    schema = {"title": "A", "type": "object", "properties": {"email": {"type": "string"}, "inner": inner}}
+    write(site, "open", "JSON", json.dumps(schema), {"email": "a@b.c", "copy": "a@b.c", "inner": {"n": 1, "email": "a@b.c"}})
+    site.create("open", "--mask", "email", fails="ignore.unknown.fields=true")
+    with site.pipe("open", "--mask", "email", "--config", "ignore.unknown.fields=true"):
+        site.settle("open")
+    guaranteed(read(site, "open-out", "JSON"), [{"email": "****", "inner": {"n": 1}}], "the record")
+
+
+def masked_types(site: Site) -> None:
+    """a masked enum and a hashed UUID are strings in Avro, and a dry run rejects the mask of an enum in Protobuf"""
+    user = {"name": "user", "type": {"type": "string", "logicalType": "uuid"}}
+    write(site, "typed", "AVRO", avro(FIELDS[1], user), {"state": "NEW", "user": "b68a35a7-17ad-45b3-af2a-ae46edb4545a"})
+    with site.pipe("typed", "--mask", "state", "--hash", "user"):
+        site.settle("typed")
+    search(r'^\[\{"state": "\*{4}", "user": "[0-9a-f]{64}"\}\]$', json.dumps(read(site, "typed-out", "AVRO"), sort_keys=True))
+
+    text = 'syntax = "proto3"; message M { enum E { A = 0; B = 1; } E e = 1; }'
+    number = site.registry.call("POST", "/subjects/enums-value/versions", {"schemaType": "PROTOBUF", "schema": text})["id"]
+    site.send_bytes("enums", b"k", number.to_bytes(5) + bytes.fromhex("00 0801"))
+    site.create("enums", "--mask", "e", "--dry-run", fails="offset 0 of enums-0")
+
+
 def other_languages(site: Site) -> None:
     """a field is dropped from Protobuf and JSON Schema, and one is added to JSON Schema"""
     for kind, options, expected in [
@@ -136,4 +180,14 @@ def binary_keys(site: Site) -> None:
     search("^[0-9a-f]{64}$", read(site, "longs-out", "AVRO")[0]["id"])
 
 
-SCENES = [same_schema, untyped_members, other_languages, protobuf_types, derived, binary_keys]
+def binary_values(site: Site) -> None:
+    """a filter on keys does not take a number in a value for a schema id"""
+    for key in (b"a", b"b"):
+        site.send_bytes("counts", key, (1 << 24).to_bytes(8))
+    with site.pipe("counts", "--where", 'key == "b"'):
+        site.settle("counts")
+    equal(site.read_bytes("counts-out"), [(1 << 24).to_bytes(8)], "the values")
+
+
+SCENES = [same_schema, untyped_members, json_constraints, undeclared_members, masked_types, other_languages, protobuf_types]
+SCENES += [derived, binary_keys, binary_values]

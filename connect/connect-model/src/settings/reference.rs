@@ -13,8 +13,8 @@ pub fn reference(keys: &[Key]) -> String {
     for (standing, title) in [
         (Standing::Former, "Of earlier releases, each read as its successor"),
         (Standing::Idle, "Without effect"),
-        (Standing::Unserved, "Refused unless they have their default"),
-        (Standing::Driver, "For Java's driver, and refused unless they only tune it"),
+        (Standing::Unserved, "Rejected unless they have their default"),
+        (Standing::Driver, "For Java's driver, and rejected unless they only tune it"),
     ] {
         let entries = keys.iter().flat_map(Key::entries).filter(|entry| entry.standing == standing);
         let names = Vec::from_iter(entries.map(|entry| entry.shown()));
@@ -29,7 +29,7 @@ fn row(key: &Key) -> String {
     let name = format!("`{}{}`", key.name, if key.is_family() { "*" } else { "" });
     let values = match (key.range, key.choices) {
         _ if key.standing == Standing::Idle => "without effect".to_owned(),
-        (_, [] | [""]) if key.standing == Standing::Unserved => "refused".to_owned(),
+        (_, [] | [""]) if key.standing == Standing::Unserved => "rejected".to_owned(),
         (_, harmless) if key.standing == Standing::Unserved => {
             format!("only `{}`", harmless.join("`, `")).replace("``", "empty")
         }

@@ -55,7 +55,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::int("apicurio.registry.proxy.port", "Its port."),
     Key::boolean("connect.meta.data", "Whether schemas get properties such as `connect.name`.").default("true"),
     Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("true"),
-    Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
+    Key::boolean("ignore.unknown.fields", "Whether a field that is not in the registered schema is dropped. Otherwise the record is bad.").default("false"),
     Rounding::key("The values that the type in a registered schema may round: `approximate` are floats. Others are bad records."),
     Key::original(include_str!("apicurio.keys")),
 ];

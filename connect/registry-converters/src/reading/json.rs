@@ -61,7 +61,8 @@ impl Reader<'_> {
                 let values = self.members(members, &mut unread)?;
                 match unread.keys().next().filter(|_| !self.rules.drops_unknown) {
                     Some(name) => {
-                        Err(failed("the schema lacks it; ignore.unknown.fields=true drops it").in_field(name))
+                        Err(failed("it is not in the schema; ignore.unknown.fields=true drops it")
+                            .in_field(name))
                     }
                     None => Ok(Value::Struct(values)),
                 }

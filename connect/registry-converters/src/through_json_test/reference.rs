@@ -108,7 +108,8 @@ fn structure(rules: Rules, members: &[Member], mut unwritten: Fields<'_>) -> Out
     }
     match unwritten.keys().next().filter(|_| !rules.drops_unknown) {
         Some(name) => {
-            Err(failed("the registered schema lacks it; ignore.unknown.fields=true drops it").in_field(name))
+            Err(failed("it is not in the registered schema; ignore.unknown.fields=true drops it")
+                .in_field(name))
         }
         None => Ok(written),
     }

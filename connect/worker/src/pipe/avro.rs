@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use connect_model::{Logical, Schema, Type};
+use connect_model::{Logical, Schema, Text, Type};
 use serde_json::{Value as Json, json};
 
 /// `None` if the change is more than fields that are removed, added or replaced with simple ones.
@@ -12,6 +12,26 @@ pub(super) fn derive(text: &str, input: &Schema, output: &Schema) -> Option<Stri
     let mut deriver = Deriver::default();
     deriver.collect(&root, "");
     Some(deriver.derive(&root, "", input, output)?.to_string())
+}
+
+/// The schema in which no field with the name of a `changed` one is a UUID, which a mask or a hash is not. `None` if it has no such field.
+pub(super) fn without_uuids(text: &str, changed: &[Text]) -> Option<String> {
+    fn visit(node: &mut Json, is_changed: bool, changed: &[Text]) -> bool {
+        let is_named = |path: &Text| node["name"].as_str() == path.rsplit('.').next();
+        let is_changed = is_changed || changed.iter().any(is_named);
+        let is_uuid = is_changed && node["logicalType"] == "uuid";
+        let parts = match node {
+            Json::Object(members) => {
+                members.retain(|name, _| !(is_uuid && name == "logicalType"));
+                Vec::from_iter(members.values_mut())
+            }
+            Json::Array(items) => items.iter_mut().collect(),
+            _ => Vec::new(),
+        };
+        parts.into_iter().fold(is_uuid, |has_one, part| visit(part, is_changed, changed) | has_one)
+    }
+    let mut root = serde_json::from_str(text).ok()?;
+    visit(&mut root, false, changed).then(|| root.to_string())
 }
 
 #[derive(Default)]

@@ -12,7 +12,7 @@ use registry_client::Part;
 use registry_converters::ConversionError;
 
 use super::schemas::{Framed, Schemas};
-use super::{InputTopic, PipeSettings, json_schema};
+use super::{InputTopic, PipeSettings};
 
 const PARTS: [Part; 2] = [Part::Key, Part::Value];
 
@@ -54,10 +54,7 @@ impl Passage {
     ) -> Result<Self, Fault> {
         let mut steps = settings.steps()?;
         steps.deletes_rejected |= settings.follows_compaction && input.is_compacted;
-        let topics = [settings.from.clone(), settings.to.clone()];
-        let schemas =
-            Schemas::new(topics, (settings.registry.clone(), settings.login.clone(), finder), &steps);
-        Ok(Self { steps, schemas })
+        Ok(Self { schemas: Schemas::new(settings, finder, &steps), steps })
     }
 
     /// Registers the schemas of the result. `value` is that of the record, or `None` for its tombstone.
@@ -69,13 +66,9 @@ impl Passage {
         let input = input(origin, value);
         let (frames, decoded) = self.decode(input).await?;
         let json = frames[1].as_ref().zip(value).and_then(|(frame, bytes)| frame.json(bytes));
-        let json = json.filter(|_| !self.steps.reshapes()).and_then(|json| Some((json, decoded[1].clone()?)));
-        let Some(mut output) = self.steps.apply(input, decoded)? else { return Ok(None) };
-        if let (Written::Registered(data), Some((json, original))) = (&mut output.value, json)
-            && data.schema == original.schema
-        {
-            *data = json_schema::as_written(data, &original, json).map_err(Halt::Bad)?;
-        }
+        let json =
+            json.filter(|_| self.schemas.edits_json()).and_then(|json| Some((json, decoded[1].clone()?)));
+        let Some(output) = self.steps.apply(input, decoded)? else { return Ok(None) };
         let Output { timestamp_ms, key, value, mut headers, needs_tombstone } = output;
         let has_same_key = key == Written::Same;
         let mut encoded = [None, None];
@@ -93,7 +86,9 @@ impl Passage {
                 (Written::Bytes(bytes), _) => bytes,
                 (Written::Registered(data), _) => {
                     let frame = frame.or(frames[1 - at].as_ref()).expect("a part of the record has a schema");
-                    self.schemas.encode(part, frame, &data).await?
+                    self.schemas
+                        .encode(part, frame, data, json.as_ref().filter(|_| part == Part::Value))
+                        .await?
                 }
             };
         }
@@ -121,18 +116,22 @@ impl Passage {
         }
     }
 
-    /// Shows the steps which fields these records have.
-    pub(crate) async fn survey(&mut self, origins: &[Origin]) -> Result<(), Fault> {
+    /// Shows the steps which fields these records have. Returns whether a value could be decoded.
+    pub(crate) async fn survey(&mut self, origins: &[Origin]) -> Result<bool, Fault> {
+        let mut has_decoded = false;
         for origin in origins {
             let input = input(origin, origin.value.as_ref());
             match self.decode(input).await {
-                Ok((_, decoded)) => self.steps.survey(input, decoded),
+                Ok((_, decoded)) => {
+                    has_decoded |= input.value.is_some();
+                    self.steps.survey(input, decoded);
+                }
                 Err(Halt::Bad(_)) => {}
                 Err(Halt::Held(fault) | Halt::Unsafe(fault)) => return Err(fault),
             }
             tokio::task::coop::consume_budget().await;
         }
-        Ok(())
+        Ok(has_decoded)
     }
 
     /// A record as it is.
@@ -156,8 +155,11 @@ impl Passage {
         let (same, mut shown) = (self.show_input(origin).await, Vec::new());
         for value in [origin.value.as_ref(), None] {
             let input = input(origin, value);
-            let (_, decoded) = self.decode(input).await?;
+            let ([_, frame], decoded) = self.decode(input).await?;
             let Some(output) = self.steps.apply(input, decoded)? else { break };
+            if let (Some(frame), Written::Registered(data)) = (&frame, &output.value) {
+                self.schemas.check(frame, data).await?;
+            }
             let mut text = |written: &Written, same: Option<&String>| match written {
                 Written::Same => same.cloned(),
                 Written::Bytes(bytes) => self.steps.text_of(bytes.as_ref(), None),

@@ -18,11 +18,14 @@ use registry_converters::{CONVERTERS, ConversionError, RegistryConverter};
 use schemas::payload::Payload;
 use tokio::time::Instant;
 
-use super::avro;
+use super::{PipeSettings, avro, json_schema};
 
 /// How long the input counts as having no subject.
 const ABSENCE_TIME: Duration = Duration::from_secs(10);
+const AVRO: &str = "AvroConverter";
 const JSON_SCHEMA: &str = "JsonSchemaConverter";
+const PROTOBUF: &str = "ProtobufConverter";
+const DROPS_UNKNOWN: &str = "ignore.unknown.fields";
 const KNOWN_MAX: usize = 1000;
 
 type Outcome<T> = Result<T, ConversionError>;
@@ -36,6 +39,9 @@ pub(super) struct Schemas {
     registry: Option<(RegistryClient, Config)>,
     reads_values: bool,
     reshapes: bool,
+    /// See [`Pipe::changed_paths`].
+    changed: Option<Vec<Text>>,
+    drops_unknown: bool,
     /// For keys and for values: whether the input has a subject, and when the registry said so.
     subjects: [Option<(bool, Instant)>; 2],
     known: BTreeMap<(bool, SchemaId), Known>,
@@ -71,20 +77,25 @@ impl Framed {
     pub(super) fn json<'a>(&self, bytes: &'a [u8]) -> Option<&'a [u8]> {
         (self.class == JSON_SCHEMA).then(|| &bytes[if self.is_in_header { 0 } else { 5 }..])
     }
+
+    /// Whether data with this Connect schema can be written with the registered one. Generated classes need the field numbers of the
+    /// input, and every field of a message can be unset.
+    fn can_keep(&self, output: &Schema) -> bool {
+        let fits = |input| input == output || self.class == PROTOBUF && is_part_of(output, input);
+        self.is_first_message && self.schema.as_ref().is_some_and(fits)
+    }
 }
 
 impl Schemas {
-    pub(super) fn new(
-        topics: [Text; 2],
-        sources: (Config, Config, Arc<RegistryFinder>),
-        steps: &Pipe,
-    ) -> Self {
+    pub(super) fn new(settings: &PipeSettings, finder: Arc<RegistryFinder>, steps: &Pipe) -> Self {
         Self {
-            topics,
-            sources,
+            topics: [settings.from.clone(), settings.to.clone()],
+            sources: (settings.registry.clone(), settings.login.clone(), finder),
             registry: None,
-            reads_values: steps.reads_records(),
+            reads_values: steps.reads_values(),
             reshapes: steps.reshapes(),
+            changed: steps.changed_paths(),
+            drops_unknown: settings.settings.text(DROPS_UNKNOWN) == Some("true"),
             subjects: [None; 2],
             known: BTreeMap::new(),
             offered: BTreeSet::new(),
@@ -122,10 +133,8 @@ impl Schemas {
             self.learn(part, payload.id).await?;
         }
         let (class, is_first_message) = match self.known[&key].registered.schema.schema_type {
-            SchemaType::Avro => ("AvroConverter", true),
-            SchemaType::Protobuf => {
-                ("ProtobufConverter", payload.indexes_and_data().is_ok_and(|it| it.0 == [0]))
-            }
+            SchemaType::Avro => (AVRO, true),
+            SchemaType::Protobuf => (PROTOBUF, payload.indexes_and_data().is_ok_and(|it| it.0 == [0])),
             _ => (JSON_SCHEMA, true),
         };
         Ok(Some(Framed {
@@ -162,8 +171,20 @@ impl Schemas {
         })
     }
 
-    /// A changed key or value for the output. `frame` is that of the input, or of the other part if this one had no schema.
-    pub(super) async fn encode(&mut self, part: Part, frame: &Framed, data: &Data) -> Outcome<Option<Bytes>> {
+    /// Whether [`Self::encode`] needs the original JSON of a value with a JSON Schema.
+    pub(super) fn edits_json(&self) -> bool {
+        self.changed.is_some()
+    }
+
+    /// A changed key or value for the output. `frame` is that of the input, or of the other part if this one had no schema. `original`
+    /// has its JSON, and what that was decoded to.
+    pub(super) async fn encode(
+        &mut self,
+        part: Part,
+        frame: &Framed,
+        mut data: Data,
+        original: Option<&(&[u8], Data)>,
+    ) -> Outcome<Option<Bytes>> {
         let id = match &data.schema {
             _ if part != frame.part => None,
             None => Some(self.copy(frame).await?),
@@ -172,22 +193,44 @@ impl Schemas {
                 Err(()) => self.derive(frame, schema).await?,
             },
         };
+        if let Some((json, input)) = original.filter(|_| id.is_some()) {
+            data = json_schema::as_written(&data, input, json)?;
+        }
         let topic = self.topics[1].clone();
-        self.converter(part, frame.class, id)?.write(&topic, part, data).await
+        self.converter(part, frame.class, id)?.write(&topic, part, &data).await
+    }
+
+    /// Fails if changed data does not fit the schema of the input that it would keep. This registers nothing.
+    pub(super) async fn check(&mut self, frame: &Framed, data: &Data) -> Outcome<()> {
+        let keeps =
+            data.schema.as_ref().is_some_and(|output| frame.class != JSON_SCHEMA && frame.can_keep(output));
+        let (id, topic) = (self.known_mut(frame).registered.id, self.topics[0].clone());
+        if keeps && id.is_some() {
+            self.converter(frame.part, frame.class, id)?.write(&topic, frame.part, data).await?;
+        }
+        Ok(())
     }
 
     #[io::boxed]
     async fn derive(&mut self, frame: &Framed, output: &Schema) -> Outcome<Option<i32>> {
-        let is_same = frame.schema.as_ref() == Some(output) && !(self.reshapes && frame.part == Part::Value);
         let original = self.known_mut(frame).registered.schema.clone();
-        // Generated classes need the field numbers of the input, and every field of a message can be unset.
-        let fits = original.schema_type == SchemaType::Protobuf
-            && frame.schema.as_ref().is_some_and(|it| is_part_of(output, it));
-        let text = frame.schema.as_ref().filter(|_| original.schema_type == SchemaType::Avro);
-        let text = text.and_then(|input| avro::derive(&original.text, input, output));
+        let changed = self.changed.as_ref().filter(|_| frame.part == Part::Value);
+        let looser =
+            changed.filter(|_| frame.class == AVRO).and_then(|it| avro::without_uuids(&original.text, it));
+        let text = frame.schema.as_ref().and_then(|input| match frame.class {
+            AVRO => avro::derive(looser.as_ref().unwrap_or(&original.text), input, output),
+            JSON_SCHEMA => json_schema::derive(&original.text, input, output, changed?),
+            _ => None,
+        });
+        let keeps = match &text {
+            _ if frame.class == PROTOBUF => frame.can_keep(output),
+            _ if looser.is_some() || self.reshapes && frame.part == Part::Value => false,
+            Some(text) if frame.class == JSON_SCHEMA => *text == original.text,
+            _ => frame.can_keep(output),
+        };
         self.prepare_subject(frame.part).await?;
         let id = match text {
-            _ if (is_same || fits) && frame.is_first_message => Some(self.copy(frame).await?),
+            _ if keeps => Some(self.copy(frame).await?),
             Some(text) => {
                 let subject = self.output_subject(frame.part, output.name());
                 Some(self.register(&subject, &SchemaText { text, ..original }).await?)
@@ -353,6 +396,9 @@ impl Schemas {
         };
         let (client, keys) = self.registry.as_ref().expect("a frame comes from the registry");
         let mut keys = keys.clone();
+        keys.extend(
+            (self.drops_unknown && class == JSON_SCHEMA).then(|| (DROPS_UNKNOWN.into(), "true".into())),
+        );
         if let Some(id) = id {
             keys.extend([
                 ("use.schema.id".into(), id.to_string()),

@@ -25,9 +25,9 @@ pub(super) async fn preview(call: &Call) -> Answer {
     let input = input.ok_or_else(|| Error::not_found(format!("The topic {}", settings.from)))?;
     let mut passage = Passage::new(settings, &input, call.worker.settings.registry.clone())?;
     let origins = sample::read(&definition.clients, &settings.from).await?;
-    passage.survey(&origins).await?;
+    let has_decoded = passage.survey(&origins).await?;
     let has_values = origins.iter().any(|origin| origin.value.is_some());
-    let unmatched = Vec::from_iter(passage.steps.unmatched().filter(|_| has_values).map(str::to_owned));
+    let unmatched = Vec::from_iter(passage.steps.unmatched().filter(|_| has_decoded).map(str::to_owned));
 
     let (mut shown, mut passed, mut bad, mut problem) = (Vec::new(), 0, 0, None);
     for origin in origins.iter().rev() {

@@ -1,10 +1,11 @@
 //! What the records have shown about one path to hide.
 //!
 //! A key can hold a hidden value under any name, or as plain text. One record proves nothing, because an id and a quantity can be
-//! equal by chance. But if the key is made of the field, no record has a key without it. The same holds for the headers.
+//! equal by chance. But if the key is made of the field, no record has a key without it. The same holds for each header.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use cel_filter::Node;
 
 use super::parts::Part;
@@ -15,12 +16,13 @@ pub(super) struct Evidence {
     /// A record has had the field.
     pub(super) is_found: bool,
     pub(super) key: Exposure,
-    pub(super) headers: Exposure,
+    /// By name. Names beyond [`HEADERS_MAX`] share the empty one.
+    pub(super) headers: BTreeMap<Bytes, Exposure>,
     /// The paths of all fields in the schemas that have the field, and of those that the pipe sets.
     companions: BTreeSet<String>,
 }
 
-/// What the records that have a key, or those that have headers, have shown.
+/// What the records that have a key, or those that have one header, have shown.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Exposure {
     #[default]
@@ -32,8 +34,9 @@ pub(super) enum Exposure {
 }
 
 impl Exposure {
-    /// Takes the values that a record has at the path. `others` are its key, or its headers.
-    pub(super) fn weigh(&mut self, found: &[Part<'_>], others: &[Part<'_>]) {
+    /// Takes the values that a record has at the path. `others` are the parts of its key, or one header.
+    /// Returns whether they are apart.
+    pub(super) fn weigh(&mut self, found: &[Part<'_>], others: &[Part<'_>]) -> bool {
         let mut texts = BTreeSet::new();
         found.iter().for_each(|part| leaves(*part, &mut |leaf| texts.extend(text_of(leaf))));
         let mut is_shown = false;
@@ -43,13 +46,25 @@ impl Exposure {
         if !texts.is_empty() && !others.is_empty() {
             *self = (*self).max(if is_shown { Self::Shown } else { Self::Apart });
         }
+        !texts.is_empty() && !others.is_empty() && !is_shown
     }
 }
 
 impl Evidence {
-    /// Whether a record has had the field, and whether its value has been apart from a key and from headers.
-    pub(super) fn facts(&self) -> [bool; 3] {
-        [self.is_found, self.key == Exposure::Apart, self.headers == Exposure::Apart]
+    /// The name under which the evidence about a header is kept.
+    pub(super) fn header_name<'a>(&self, name: &'a [u8]) -> &'a [u8] {
+        if self.headers.len() < HEADERS_MAX || self.headers.contains_key(name) { name } else { b"" }
+    }
+
+    pub(super) fn is_apart_from_header(&self, name: &[u8]) -> bool {
+        self.headers.get(self.header_name(name)) == Some(&Exposure::Apart)
+    }
+
+    /// The key or the header that has had the field's value in each record.
+    pub(super) fn shown_by(&self) -> Option<String> {
+        let header = self.headers.iter().find(|(_, exposure)| **exposure == Exposure::Shown);
+        let header = header.map(|(name, _)| format!("the header {:.200}", String::from_utf8_lossy(name)));
+        header.or_else(|| (self.key == Exposure::Shown).then(|| "the key".into()))
     }
 
     /// Takes a schema that has the field, and the paths that the pipe adds to it.
@@ -67,6 +82,7 @@ impl Evidence {
 
 /// Keeps the time for a record linear in its size.
 const TEXTS_MAX: usize = 64;
+const HEADERS_MAX: usize = 256;
 
 fn paths(schema: &Schema) -> Vec<String> {
     let fields = schema.fields().iter().flat_map(|field| {

@@ -117,6 +117,19 @@ impl Pipe {
             || !self.hiding.is_empty()
     }
 
+    /// Whether it needs the fields of values.
+    pub fn reads_values(&self) -> bool {
+        self.filter.as_ref().is_some_and(|filter| !filter.paths(Root::Value).is_empty())
+            || self.chained.is_some()
+            || !self.assignments.is_empty()
+            || self.hiding.hides_fields()
+    }
+
+    /// The paths at which it can change a value, also in the rows of change events. `None` if transforms can change anything.
+    pub fn changed_paths(&self) -> Option<Vec<Text>> {
+        self.chained.is_none().then(|| self.hiding.changed_paths())
+    }
+
     /// Whether it can add or remove fields. It then gives each version of a value's schema a derived one, also if that is equal, so
     /// that the versions of the output are compatible with each other.
     pub fn reshapes(&self) -> bool {

@@ -9,7 +9,7 @@ use super::formats::Formats;
 use super::hiding::{Action, Hiding, Keys, Rule};
 use super::plain::Wanted;
 use crate::Text;
-use crate::settings::{Config, Key, Problems, Settings};
+use crate::settings::{Config, Key, Placeholder, Problems, Settings};
 use crate::transforms::{Chain, Mask, SaltedHash};
 
 /// Each costs time for each record.
@@ -42,6 +42,12 @@ impl Pipe {
         )
         .one_of(&["check", "keep", "hash"])
         .default("check"),
+        Placeholder::READER_KEY,
+        Key::boolean(
+            "ignore.unknown.fields",
+            "Whether a record may have members that its JSON Schema does not declare. Steps do not see them, and they are dropped from a value that changes. Otherwise the record is bad.",
+        )
+        .default("false"),
         Key::long("commit.interval.ms", "The shortest time between two transactions of a task that keeps up.")
             .default("100")
             .range(0, 30_000),
@@ -92,7 +98,13 @@ impl Pipe {
             unread: read.iter().filter(|path| !path.is_empty()).map(|path| path.join(".")).collect(),
             filter,
             deletes_rejected: settings.optional("where.tombstones")?.unwrap_or(false),
-            hiding: Hiding::new(topic, rules, keys, &Vec::from_iter(assigned.iter().map(|it| it.0.as_str()))),
+            hiding: Hiding::new(
+                topic,
+                rules,
+                keys,
+                Placeholder::read(settings)?,
+                &Vec::from_iter(assigned.iter().map(|it| it.0.as_str())),
+            ),
             assignments: Assignments::new(assigned),
             chained: Chained::new(topic, chain)?,
             formats: Formats::new(wanted)?,

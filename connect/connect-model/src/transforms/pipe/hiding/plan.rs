@@ -1,0 +1,96 @@
+//! Where a schema has the fields to hide, and the schema without them.
+
+use cel_filter::Root;
+
+use super::{Action, Rule, UNMATCHED, outer_paths};
+use crate::error::Outcome;
+use crate::transforms::Mask;
+use crate::transforms::hidden::{Place, place_of, without};
+use crate::transforms::pipe::Stop;
+use crate::transforms::pipe::parts::replaced;
+use crate::{Field, Schema, Type};
+
+pub(super) struct Plan {
+    pub(super) schema: Schema,
+    /// Each with the index of its rule.
+    pub(super) steps: Vec<(Place, usize)>,
+}
+
+pub(super) fn plan(rules: &[Rule], root: Root, is_change: bool, input: &Schema) -> Result<Plan, Stop> {
+    let (mut schema, mut steps, mut drops) = (input.clone(), Vec::new(), Vec::new());
+    for (index, rule) in rules.iter().enumerate() {
+        let places =
+            Vec::from_iter(rule.paths(root, is_change).iter().filter_map(|path| place_of(input, path)));
+        if places.is_empty() && root == Root::Value {
+            check_missing(rule, is_change, input)?;
+        }
+        for place in places {
+            rule.check_key(root)?;
+            match &rule.action {
+                Action::Drop => drops.push((place, index)),
+                Action::Mask(Mask::Hash(_)) => {
+                    schema = replaced(&schema, &place, &|old| match old.kind() {
+                        Type::String if old.name().is_none() => Ok(old.clone()),
+                        _ => Ok(Schema::from(Type::String).optional_if(old.is_optional())),
+                    })?;
+                    steps.push((place, index));
+                }
+                Action::Mask(_) if has_meaning(schema_at(input, &place)) => {
+                    schema = replaced(&schema, &place, &without_meaning)?;
+                    steps.push((place, index));
+                }
+                Action::Mask(_) => steps.push((place, index)),
+            }
+        }
+    }
+    // The last field goes first, so that removing one does not move the next.
+    drops.sort_by(|left, right| right.0.cmp(&left.0));
+    drops.dedup_by(|left, right| left.0 == right.0);
+    let schema = drops.iter().try_fold(schema, |rest, (place, _)| without(&rest, place))?;
+    Ok(Plan { schema: if schema == *input { input.clone() } else { schema }, steps: [steps, drops].concat() })
+}
+
+/// Whether it is or has strings or bytes such as enums, UUIDs and timestamps, which a mask would make invalid.
+fn has_meaning(schema: &Schema) -> bool {
+    matches!((schema.kind(), schema.name(), schema.logical()), (Type::String | Type::Bytes, Some(_), None))
+        || schema.fields().iter().any(|field| has_meaning(field.schema()))
+}
+
+fn without_meaning(old: &Schema) -> Outcome<Schema> {
+    let field = |it: &Field| Ok(Field::new(it.name(), without_meaning(it.schema())?));
+    let new = match old.kind() {
+        _ if !has_meaning(old) => return Ok(old.clone()),
+        Type::Struct => old.with_fields(old.fields().iter().map(field).collect::<Outcome<Vec<_>>>()?)?,
+        kind => kind.into(),
+    };
+    Ok(new.optional_if(old.is_optional()))
+}
+
+/// Fails unless the field may be missing from a schema.
+fn check_missing(rule: &Rule, is_change: bool, schema: &Schema) -> Result<(), Stop> {
+    for outer in outer_paths(rule.paths(Root::Value, is_change)) {
+        let Some(place) = place_of(schema, outer) else { continue };
+        let inner = elements(schema_at(schema, &place));
+        if inner.kind() != Type::Struct
+            || inner.name().is_some_and(|it| it.starts_with("io.confluent.connect."))
+        {
+            let cause = format!("{} cannot be hidden, because {outer} is not a plain record", rule.path());
+            return Err(Stop::Unsafe {
+                cause,
+                remedy: "hide all of that field, or name the branch of a union",
+            });
+        }
+    }
+    if rule.is_optional || rule.evidence.excuses(schema) {
+        return Ok(());
+    }
+    Err(Stop::Unsafe { cause: format!("the schema has no field {}", rule.path()), remedy: UNMATCHED })
+}
+
+fn schema_at<'a>(schema: &'a Schema, place: &[usize]) -> &'a Schema {
+    place.iter().fold(schema, |outer, at| elements(outer).fields()[*at].schema())
+}
+
+fn elements(schema: &Schema) -> &Schema {
+    schema.items().filter(|_| schema.kind() == Type::Array).map_or(schema, elements)
+}
