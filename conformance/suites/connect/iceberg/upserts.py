@@ -6,7 +6,7 @@ from typing import Any, cast
 from harness.checks import case, equal, search
 from harness.connect import lake_readers, workers
 from harness.services.iceberg_catalog import Gate
-from suites.connect.iceberg.house import EVOLVING, INTERVAL, PARTITION_BY, URI, House
+from suites.connect.iceberg.house import CLASS, EVOLVING, INTERVAL, PARTITION_BY, URI, House
 from suites.connect.iceberg.mirror import COLUMNS, ID_COLUMNS, MAINTENANCE, UPSERTS, Mirror, Row, live_files
 from suites.connect.lake.site import struct, typed
 
@@ -93,6 +93,20 @@ def routes(house: House) -> None:
         equal([house.rows(it) for it in ("prices", "counts")], [[{"id": 2, "n": 10.5}], [{"id": 1, "n": 1}]], "the rows")
         equal(str(house.table("counts").schema().find_type("n")), "long", "the type")
 
+    mirror = Mirror(house, "rekeyed")
+    with case("a primary key with a further column fails the task, until the settings name it"):
+        rows = [{"id": 1, "tenant": tenant} for tenant in (1, 2)]
+        mirror.send([(1, event("c", rows[0])), (rows[1], event("c", rows[1]))])
+        house.fails("rekeyed", "rekeyed", house.sink("rekeyed") | UPSERTS, "other fields than the table's identifier fields")
+        with mirror.running({"iceberg.tables.default-id-columns": "id,tenant"}):
+            mirror.arrive()
+        equal(sorted(house.rows("rekeyed"), key=lambda it: it["tenant"]), rows, "the rows")
+
+    with case("upserts from two topics into two tables need a route"):
+        config = house.sink("one", "other") | UPSERTS | {"name": "crossed", "topics": "one,other"}
+        checked = house.rest.call("PUT", f"/connector-plugins/{CLASS}/config/validate", config)
+        search("several topics into several tables", json.dumps(checked))
+
     mirror = Mirror(house, "lookalike")
     with case("a plain row with a field op is no change event"), mirror.running({}):
         mirror.change({1: {"op": "c"}, 2: {"op": "t"}})
@@ -134,6 +148,7 @@ def rejections(house: House) -> None:
         ("keyless", 1, "2", ID_COLUMNS, (None, None), "a delete needs a key"),
         ("nullkey", 1, "2", ID_COLUMNS, (1, {"amount": 1}), "field id: a key column needs a value"),
         ("message", 1, "2", ID_COLUMNS, (1, event("m")), "must be c, r, u, d or t"),
+        ("miskeyed", 1, "2", ID_COLUMNS, (2, row), "record key differs from the key columns"),
         ("unidentified", 1, "2", {}, (1, row), "no identifier fields.*default-id-columns"),
         ("ancient", 1, "1", ID_COLUMNS, (1, row), "format version 2 or 3"),
     ):

@@ -10,7 +10,7 @@ use iceberg::spec::{
 use inference::{COLUMNS_MAX, DEPTH_MAX, NAME_BYTES_MAX, NumberType, PRECISION_MAX, Sample, Scalar, View};
 
 use super::defaults::retyped;
-use super::{Matching, Part, is_same_in_lower_case};
+use super::{Matching, Part, VARIABLE_DECIMAL, is_same_in_lower_case};
 
 /// `None` if nothing changes, or if a value such as null or `[]` tells no type.
 type Change<T> = Result<Option<T>, DataError>;
@@ -146,6 +146,10 @@ impl Evolution<'_> {
                     .map(|key| NestedField { required: true, ..key });
                 key.zip(self.items(None, "value", part)?)
                     .map(|(key, value)| Type::Map(MapType::new(key.into(), value)))
+            }
+            // Each value has its own scale.
+            (None, Kind::Struct) if part.debezium_type() == VARIABLE_DECIMAL => {
+                Some(PrimitiveType::String.into())
             }
             (None, Kind::Struct | Kind::Map) => self.fields(None, part)?.map(structure),
             (None, Kind::Array) => self.items(None, "element", part)?.map(list),

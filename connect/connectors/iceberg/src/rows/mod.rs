@@ -22,6 +22,9 @@ pub(crate) use self::defaults::{default_of, promoted, schema_json};
 pub(crate) use self::evolution::widened;
 pub(crate) use self::partition::{Partitioner, cell_at, path_to};
 
+/// Debezium's type for a `numeric` without a scale.
+const VARIABLE_DECIMAL: &str = "data.VariableScaleDecimal";
+
 /// How the fields of records relate to columns.
 #[derive(Clone)]
 pub(crate) struct Matching {

@@ -208,6 +208,19 @@ fn a_new_column_holds_all_numbers_of_its_record() {
 }
 
 #[test]
+fn a_numeric_without_a_scale_becomes_a_string_with_all_digits() {
+    let parts = [Field::new("scale", Type::Int32), Field::new("value", Type::Bytes)];
+    let number =
+        connect_model::Schema::structure(parts).unwrap().named("io.debezium.data.VariableScaleDecimal");
+    let value = Value::Struct(vec![Value::Int32(4), bytes::Bytes::from("09").into()]);
+    let schema = connect_model::Schema::structure([Field::new("a", number)]).unwrap();
+    let record = Data::new(schema, Value::Struct(vec![value]));
+    let table = widened(None, 0, [Part::of(&record)], &matching()).unwrap().unwrap();
+    let row = Row::of(Part::of(&record), &table, &matching()).unwrap();
+    assert_eq!(row.cells, Struct::from_iter([Some(Literal::string("1.2345"))]));
+}
+
+#[test]
 fn later_rows_widen_a_new_column_and_add_none() {
     let rows =
         [r#"{"a":10,"b":{"c":1}}"#, r#"{"a":"x","d":1}"#, r#"{"a":10.50,"b":{"c":2,"e":1}}"#].map(data);

@@ -9,7 +9,7 @@ use iceberg::spec::{Literal, PrimitiveLiteral, PrimitiveType};
 use jiff::civil::{DateTime, Time, date};
 use jiff::fmt::temporal::Pieces;
 
-use super::Part;
+use super::{Part, VARIABLE_DECIMAL};
 
 const MILLI_NS: i128 = 1_000_000;
 const DAY_NS: i128 = 86_400_000 * MILLI_NS;
@@ -17,6 +17,8 @@ const YEARS_1_TO_9999: Range<i128> = -719_162 * DAY_NS..2_932_897 * DAY_NS;
 /// Seconds since 1970 fall into this range if they are taken for milliseconds.
 const YEAR_1970: Range<i128> = 1..365 * DAY_NS;
 const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
+const NEW_TABLE: &str =
+    "; Iceberg cannot change this type, so write to a new table whose column has a wider one";
 
 /// The error names the setting that would make the value fit, if there is one.
 pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounding: Rounding) -> Result<Literal, DataError> {
@@ -30,13 +32,12 @@ pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounding: Rounding) -
         || matches!(part.value, Value::Float32(_) | Value::Float64(_));
     let remedy = match convert(part, kind, true).filter(|_| is_approximate) {
         Some(cell) if rounding == Rounding::Approximate => return Ok(cell),
-        Some(_) if matches!(kind, To::Int | To::Long) => {
-            "; Iceberg cannot give the column a fraction, so write to a new table in which it is a double or a decimal"
-        }
+        Some(_) if matches!(kind, To::Int | To::Long | To::Date) => NEW_TABLE,
         Some(_) => "; milena.rounding=approximate rounds it",
         None if is_timestamp && part.value.as_i64().is_some() => {
             "; if it does not count milliseconds, convert it with TimestampConverter and unix.precision"
         }
+        None if matches!(part.value, Value::Decimal(_)) => NEW_TABLE,
         None => "",
     };
     Err(DataError::new(format!("{}{remedy}", part.misfit(kind))))
@@ -75,6 +76,7 @@ fn convert(part: Part<'_>, kind: &PrimitiveType, rounds: bool) -> Option<Literal
         (To::Timestamptz, Value::String(text)) if text == "-infinity" => long((-i64::MAX).into()),
         (To::Timestamp | To::Timestamptz, _) => long(in_units(nanoseconds(part, kind)?, 1000)?),
         (To::TimestampNs | To::TimestamptzNs, _) => long(nanoseconds(part, kind)?),
+        (To::String, _) if part.debezium_type() == VARIABLE_DECIMAL => decimal(part).map(Literal::string),
         (To::String, _) => part.text().map(|text| Literal::Primitive(PrimitiveLiteral::String(text))),
         (To::Uuid, value) => value.as_str()?.parse().ok().map(Literal::uuid),
         (To::Fixed(length), value) => {
@@ -103,7 +105,7 @@ fn digits(part: Part<'_>, scale: i32, rounds: bool) -> Option<i128> {
 fn decimal(part: Part<'_>) -> Option<Decimal> {
     match (part.value, part.debezium_type()) {
         (Value::Decimal(number), _) => Some(number.clone()),
-        (Value::Struct(fields), "data.VariableScaleDecimal") => {
+        (Value::Struct(fields), VARIABLE_DECIMAL) => {
             let [Value::Int32(scale), Value::Bytes(digits)] = &fields[..] else { return None };
             Decimal::from_bytes(digits, *scale)
         }

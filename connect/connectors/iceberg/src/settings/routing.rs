@@ -4,7 +4,7 @@ use connect_model::java::Pattern;
 use connect_model::settings::{FromSetting, Problems, Settings};
 use connect_model::{Data, DataError, Nulls};
 
-use super::OF_TABLE;
+use super::{OF_TABLE, UPSERTS};
 use crate::name::Name;
 use crate::rows::Part;
 
@@ -35,7 +35,15 @@ impl Routing {
             };
         tables.sort();
         tables.dedup();
-        let Some(field) = settings.optional(FIELD)? else { return Ok(Self::All(tables)) };
+        let Some(field) = settings.optional(FIELD)? else {
+            // Each record goes into each table, where rows of different topics with equal keys would replace each other.
+            let topics = settings.text("topics").map_or(2, |list| list.split(',').count());
+            if tables.len() > 1 && topics > 1 && settings.get(UPSERTS)? {
+                let reason = "needs a value for upserts from several topics into several tables; see docs/connect-iceberg.md";
+                return Err(Problems::of(FIELD, reason));
+            }
+            return Ok(Self::All(tables));
+        };
         let patterns = tables
             .iter()
             .map(|table| settings.get(&format!("{OF_TABLE}{table}.route-regex")))
@@ -74,7 +82,12 @@ impl Routing {
             }
             Self::Dynamic(field) => {
                 let name = Name::from_setting(&route(field)?.to_lowercase());
-                Ok(vec![name.map_err(|reason| DataError::new(reason).in_field(field))?])
+                Ok(vec![name.map_err(|reason| {
+                    let reason = format!(
+                        "{reason}; to map other values to tables, use iceberg.tables and route-regex"
+                    );
+                    DataError::new(reason).in_field(field)
+                })?])
             }
         }
     }

@@ -90,7 +90,7 @@ impl IcebergSink {
         let event = match &record.value {
             value if rules.upserts => Event::of(value)?,
             value if value.value.is_null() => return Err(DataError::new(TOMBSTONE).into()),
-            value => Event::Row { after: Part::of(value), before: None },
+            value => Event::Plain(Part::of(value)),
         };
         let sample = event.row().map(|row| Sample { row, key: &record.key, waiting });
         let names = rules.routing.tables_of(&record.value, rules.matching.nulls)?;

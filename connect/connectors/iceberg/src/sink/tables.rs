@@ -147,8 +147,13 @@ impl Warehouse {
             }
         }
         let (request, schema) = creation.request(name.table(), &schema, &identifiers).map_err(|reason| {
-            let cause = format!("partition-by or id-columns does not fit the first record: {reason}");
-            self.no_table(cause, "correct these settings, or create the table yourself")
+            let keys = if identifiers == creation.identifiers {
+                "id-columns"
+            } else {
+                "the record key, whose fields the value must have,"
+            };
+            let cause = format!("partition-by or {keys} does not fit the first record: {reason}");
+            self.no_table(cause, "correct these, or create the table yourself")
         })?;
         Row::of(row, &schema, &self.rules.matching)?;
         self.catalog.create(name, &request).await.map_err(|fault| self.of_table(fault))?;

@@ -8,6 +8,7 @@ use crate::rows::{Part, Row};
 use crate::shape::Shape;
 
 pub(crate) enum Event<'a> {
+    Plain(Part<'a>),
     Row { after: Part<'a>, before: Option<Part<'a>> },
     Delete { before: Option<Part<'a>> },
     Truncate,
@@ -26,7 +27,7 @@ impl<'a> Event<'a> {
         let part = |name| Part::of(value).member(name).filter(|it| !it.value.is_null());
         match operation {
             _ if value.value.is_null() => Ok(Self::Delete { before: None }),
-            _ if !is_envelope => Ok(Self::Row { after: Part::of(value), before: None }),
+            _ if !is_envelope => Ok(Self::Plain(Part::of(value))),
             Some("c" | "r" | "u") => {
                 let after =
                     part("after").ok_or_else(|| DataError::new("the change event has no row in after"))?;
@@ -40,7 +41,7 @@ impl<'a> Event<'a> {
 
     /// The fields for a row of the table.
     pub(crate) fn row(&self) -> Option<Part<'a>> {
-        if let Self::Row { after, .. } = self { Some(*after) } else { None }
+        if let Self::Plain(after) | Self::Row { after, .. } = self { Some(*after) } else { None }
     }
 
     /// `row` is the conversion of [`Self::row`].
@@ -60,22 +61,34 @@ impl<'a> Event<'a> {
         let in_key = || columns.of_fields(key, matching);
         let in_before =
             |before: &Option<Part<'_>>| before.and_then(|it| columns.of_fields(it, matching).ok());
+        columns.check_names(key, matching)?;
         match (self, row) {
-            (Self::Row { after, before }, Some(row)) => {
-                let key = columns.of_row(&row.cells)?;
-                let former = in_before(before).filter(|former| *former != key && in_key().is_err());
+            (Self::Plain(after) | Self::Row { after, .. }, Some(row)) => {
+                let hash = columns.of_row(&row.cells)?;
+                let former = match self {
+                    Self::Row { before, .. } => {
+                        in_before(before).filter(|former| *former != hash && in_key().is_err())
+                    }
+                    _ => columns.check_value(key, hash, matching).map(|()| None)?,
+                };
                 let placeholders =
                     after.members().into_iter().flatten().filter(|it| placeholder.matches(it.1.value));
                 let table = shape.layout.schema.as_struct().fields();
                 let lacking = placeholders.filter_map(|(name, _)| matching.find(table, name, 0)).collect();
-                Ok(Change::Upsert { key, former, partition: shape.partitioner.of(&row.cells)?, row, lacking })
+                Ok(Change::Upsert {
+                    key: hash,
+                    former,
+                    partition: shape.partitioner.of(&row.cells)?,
+                    row,
+                    lacking,
+                })
             }
             (Self::Delete { before }, _) => {
                 let found = in_key().ok().or_else(|| in_before(before));
                 found.map_or_else(|| columns.of_key(key, matching), Ok).map(Change::Delete)
             }
             (Self::Truncate, _) => Ok(Change::Truncate),
-            (Self::Row { .. }, None) => unreachable!("the caller has converted the row"),
+            (Self::Plain(_) | Self::Row { .. }, None) => unreachable!("the caller has converted the row"),
         }
     }
 }

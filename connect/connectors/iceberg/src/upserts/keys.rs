@@ -32,6 +32,8 @@ pub(crate) struct KeyColumns {
     pub(super) schema: SchemaRef,
     /// In the order of their ids.
     columns: Vec<Column>,
+    /// Whether the settings name them.
+    is_listed: bool,
 }
 
 #[derive(Clone)]
@@ -71,7 +73,7 @@ impl KeyColumns {
         let columns = ids.iter().map(column).collect::<Option<_>>();
         let columns = columns
             .ok_or_else(|| wrong("a key column is or is in a list or a map, or is a struct".into()))?;
-        Ok(Self { schema: schema.into(), columns })
+        Ok(Self { schema: schema.into(), columns, is_listed: !names.is_empty() })
     }
 
     /// Whether both give a row the same hash.
@@ -83,6 +85,41 @@ impl KeyColumns {
 
     pub(super) fn of_row(&self, row: &Struct) -> Result<KeyHash, DataError> {
         self.of_cells(|column| cell_at(row, &column.in_row))
+    }
+
+    /// Fails if the record key has other fields than the table's identifiers, as after a change of a primary key. Different rows would
+    /// then replace each other.
+    pub(super) fn check_names(&self, key: Part<'_>, matching: &Matching) -> Result<(), DataError> {
+        let Some(mut fields) = key.members().filter(|_| !self.is_listed && !key.value.is_null()) else {
+            return Ok(());
+        };
+        let own = self.schema.as_struct().fields();
+        if fields.try_fold(0, |count, (name, _)| matching.find(own, name, 0).map(|_| count + 1))
+            == Some(own.len())
+        {
+            return Ok(());
+        }
+        let names = Vec::from_iter(own.iter().map(|it| it.name.as_str())).join(", ");
+        Err(DataError::new(format!(
+            "the record key has other fields than the table's identifier fields ({names}); list the columns that identify a row in \
+             iceberg.tables.default-id-columns"
+        )))
+    }
+
+    /// Fails if a tombstone with the record key would not delete the row with the key `row`, and would not fail either.
+    pub(super) fn check_value(
+        &self,
+        key: Part<'_>,
+        row: KeyHash,
+        matching: &Matching,
+    ) -> Result<(), DataError> {
+        match self.of_key(key, matching) {
+            Ok(own) if own != row => Err(DataError::new(
+                "the record key differs from the key columns, so a tombstone would not delete this row; correct key.converter, \
+                 or replace the key with the transform ValueToKey",
+            )),
+            _ => Ok(()),
+        }
     }
 
     /// The key in a struct or an object, which can have further fields.
@@ -97,7 +134,9 @@ impl KeyColumns {
             (_, Value::Null) => Err(DataError::new("a delete needs a key, and the record has none")),
             (_, Value::Struct(_) | Value::Map(_)) => self.of_fields(part, matching),
             ([column], _) => {
-                let cell = Row::plain_cell(part, &column.field, matching)?;
+                let cell = Row::plain_cell(part, &column.field, matching).map_err(|error| {
+                    DataError::new(format!("the record key: {error}; check key.converter"))
+                })?;
                 self.of_cells(|_| cell.as_ref().and_then(primitive))
             }
             _ => Err(DataError::new(
