@@ -158,7 +158,7 @@ fn a_key_does_not_show_a_hidden_field() {
     assert_eq!(pass(&mut hashing, key, row), Ok(vec![[hashed.clone(), hashed.clone()]]));
     assert_eq!(pass(&mut hashing, key, ""), Ok(vec![[hashed, None]]));
 
-    for key in ["a@b.c", "user:a@b.c", r#"{"login":"a@b.c"}"#] {
+    for key in ["a@b.c", "A@B.c", "user:a@b.c", r#"{"login":"a@b.c"}"#] {
         let mut masking = pipe(&[("mask", "email")]);
         assert!(is_unsafe(pass(&mut masking, key, row), "shows its value"), "{key}");
         assert!(is_unsafe(pass(&mut masking, key, ""), "shows its value"), "{key}");
@@ -204,6 +204,28 @@ fn a_header_that_only_some_records_have_does_not_show_a_hidden_field() {
     assert!(pass_with(&mut later, "", row, &chance).is_err());
     later.recall(&|id| facts.iter().any(|fact| fact == id));
     assert!(pass_with(&mut later, "", row, &chance).is_ok());
+}
+
+#[test]
+fn an_optional_path_does_not_miss_another_spelling_in_a_schema() {
+    let record = typed(&["phone_no"], json!({ "phone_no": "555" }));
+    assert!(is_unsafe(pass(&mut pipe(&[("mask", "phoneNo?")]), "", &record), "but it has phone_no"));
+    assert!(pass(&mut pipe(&[("mask", "phoneNo?,phone_no")]), "", &record).is_ok());
+}
+
+#[test]
+fn a_renamed_column_in_change_events_without_a_schema_stops_the_pipe() {
+    let event = |column: &str| format!(r#"{{"op":"c","before":null,"after":{{"{column}":"a@b.c"}}}}"#);
+    let mut masking = pipe(&[("mask", "email")]);
+    assert!(pass(&mut masking, "", &event("email")).is_ok());
+    assert!(is_unsafe(pass(&mut masking, "", &event("contact")), "no column email"));
+    assert!(pass(&mut masking, "", r#"{"op":"d","before":{"id":1},"after":null}"#).is_ok());
+}
+
+#[test]
+fn a_new_field_does_not_copy_an_object_with_a_hidden_one() {
+    let mut copying = pipe(&[("set.buyer", "value.customer"), ("mask", "customer.email")]);
+    assert!(is_bad(pass(&mut copying, "", r#"{"customer":{"email":"a@b.c"}}"#), "would copy email"));
 }
 
 #[test]

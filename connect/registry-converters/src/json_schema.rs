@@ -12,8 +12,6 @@ use crate::shape::{
     Expansion, Form, Language, Member, Outcome, Rules, Shape, failed, has_text_keys, object, part,
 };
 
-/// The name of the struct that stands for several branches, with a field for each.
-pub const JSON_SCHEMA_UNION: &str = "io.confluent.connect.json.OneOf";
 const LABELS: Names = ["title", "description"];
 const INDEX: &str = "connect.index";
 const KIND: &str = "connect.type";
@@ -156,10 +154,10 @@ impl<'a> Parser<'a> {
             Ok([only]) => only,
             Err(shapes) => {
                 let branches = (0..).zip(shapes).map(|(at, shape)| {
-                    Member::new(&format!("{JSON_SCHEMA_UNION}.field.{at}"), shape.with(Schema::optional))
+                    Member::new(&format!("{}.field.{at}", Schema::JSON_UNION), shape.with(Schema::optional))
                 });
                 Shape::structure(branches.collect(), Form::Union)?
-                    .with(|schema| schema.named(JSON_SCHEMA_UNION))
+                    .with(|schema| schema.named(Schema::JSON_UNION))
             }
         };
         Ok(shape.with(|schema| schema.optional_if(allows_null)))

@@ -27,6 +27,6 @@ pub use apicurio::{APICURIO_CONVERTERS, ApicurioConverter};
 pub use avro::AvroWriter;
 pub use converter::RegistryConverter;
 pub use error::ConversionError;
-pub use json_schema::{JSON_SCHEMA_UNION, json_schema_of};
+pub use json_schema::json_schema_of;
 pub use keys::CONVERTERS;
 pub use registry_client::{Encoded, Part};

@@ -59,7 +59,8 @@ def earlier_output(site: Site) -> None:
 def files(site: Site) -> None:
     """an export has pipes without their secrets, and apply creates them again and rejects a path that matches nothing"""
     site.send("filed", ("1", {"a": "x", "b": "y", "n": 5}))
-    with site.pipe("filed", "--hash", "a", "--drop", "b", "--set", "m=value.n + 1", "--where", "value.n > 0"):
+    steps = ["--hash", "a", "--drop", "b", "--set", "m=value.n + 1", "--where", "value.n > 0"]
+    with site.pipe("filed", *steps, "--config", "hash.secret=a long secret"):
         exported = site.milena("export", "--only", "connectors,pipes")
     exported = exported[exported.index("connectors:") :].split("\nnote")[0].split("\nwarning")[0]
     search(r"(?s)connectors: \[\].*pipes:.*hash.secret:\s+\{? ?env: PIPE_FILED_HASH_SECRET", exported)

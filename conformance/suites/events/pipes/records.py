@@ -2,8 +2,10 @@
 
 import hashlib
 import json
+import secrets
 
 from harness.checks import equal, guaranteed, search, true
+from suites.connect.parts import plain
 from suites.events.pipes.site import Site
 
 
@@ -122,4 +124,27 @@ def chain(site: Site) -> None:
     equal(site.read("link-out-out"), ['1|{"b":"****"}'], "the records")
 
 
-SCENES = [keeps, dry_run, unmatched, bad_record, hashed_keys, again, chain]
+def cycle(site: Site) -> None:
+    """a pipe whose records would return to its input is rejected, and fails if it is created without the check"""
+    site.send("round", ("1", {"a": "x"}))
+    with site.pipe("round"):
+        site.settle("round")
+        site.milena("pipe", "create", "about", "--from", "round-out", "--to", "round", fails="circle without end")
+        site.worker.rest.call("POST", "/connectors", plain.connector("about", "Pipe", {"topics": "round-out", "to": "round"}))
+        search("circle without end", site.failure("about"))
+        site.milena("pipe", "delete", "about")
+    equal(len(site.read("round")), 1, "the records of the input")
+
+
+def other_secret(site: Site) -> None:
+    """a pipe does not add hashes with another secret to its output"""
+    site.send("salted", ("1", {"a": "x"}))
+    with site.pipe("salted", "--hash", "a"):
+        site.settle("salted")
+    config = {"topics": "salted", "to": "salted-out", "hash": "a", "hash.secret": secrets.token_hex()}
+    site.worker.rest.call("POST", "/connectors", plain.connector("salted", "Pipe", config))
+    search("hashes with another secret", site.failure("salted"))
+    site.milena("pipe", "delete", "salted")
+
+
+SCENES = [keeps, dry_run, unmatched, bad_record, hashed_keys, again, chain, cycle, other_secret]

@@ -97,6 +97,31 @@ def undeclared_members(site: Site) -> None:
     guaranteed(read(site, "open-out", "JSON"), [{"email": "****", "inner": {"n": 1}}], "the record")
 
 
+def unions(site: Site) -> None:
+    """paths and filters lead into the branches of a JSON Schema, and an optional path does not miss a field in a oneof"""
+    branch = lambda kind, name: {
+        "type": "object",
+        "properties": {"kind": {"const": kind}, name: {"type": "string"}},
+        "required": [name],
+    }
+    pay = {"title": "Pay", "oneOf": [{"$ref": "#/definitions/card"}, branch("bank", "iban")]}
+    schema = {"title": "A", "type": "object", "properties": {"pay": pay}, "definitions": {"card": branch("card", "pan")}}
+    for value in ({"kind": "card", "pan": "4111"}, {"kind": "bank", "iban": "DE1"}):
+        write(site, "unions", "JSON", json.dumps(schema), {"pay": value})
+    options = ["--where", "has(value.pay.pan)", "--mask", "pay.pan"]
+    search(r'out: k => \{"pay":\{"kind":"card","pan":"\*{4}"\}\}', site.create("unions", *options, "--dry-run"))
+    with site.pipe("unions", *options):
+        site.settle("unions")
+    guaranteed(read(site, "unions-out", "JSON"), [{"pay": {"kind": "card", "pan": "****"}}], "the records")
+
+    text = 'syntax = "proto3"; message M { oneof pay { string pan = 1; string iban = 2; } }'
+    number = site.registry.call("POST", "/subjects/oneof-value/versions", {"schemaType": "PROTOBUF", "schema": text})["id"]
+    site.send_bytes("oneof", b"k", number.to_bytes(5) + bytes.fromhex("00 0a02 3431"))
+    for path in ("pan", "pan?", "pay.pan?"):
+        site.create("oneof", "--mask", path, fails="but it has pay_0.pan")
+    search(r"cvc\? matches no field", site.create("oneof", "--mask", "pay_0.pan,cvc?", "--dry-run"))
+
+
 def masked_types(site: Site) -> None:
     """a masked enum and a hashed UUID are strings in Avro, and a dry run rejects the mask of an enum in Protobuf"""
     user = {"name": "user", "type": {"type": "string", "logicalType": "uuid"}}
@@ -190,4 +215,4 @@ def binary_values(site: Site) -> None:
 
 
 SCENES = [same_schema, untyped_members, json_constraints, undeclared_members, masked_types, other_languages, protobuf_types]
-SCENES += [derived, binary_keys, binary_values]
+SCENES += [unions, derived, binary_keys, binary_values]

@@ -1,4 +1,4 @@
-//! Finds another spelling of a field's name, in data without a schema.
+//! Finds another spelling of a field's name.
 
 use crate::{Map, Value};
 
@@ -23,8 +23,7 @@ pub(super) fn find_path(
         Value::Array(items) => items.iter().find_map(|item| find_path(item, outer, wanted, is_exempt)),
         Value::Map(map) => map.iter().find_map(|(key, value)| {
             let path = [outer, key.as_str()?].join(if outer.is_empty() { "" } else { "." });
-            let mut ends = path.match_indices('.').map(|(at, _)| &path[at..]).chain([&*path]);
-            match ends.any(|end| letters(end).eq(letters(wanted))) {
+            match ends_like(&path, wanted) {
                 _ if is_exempt(&path) => None,
                 true => Some(path.clone()),
                 false => find_path(value, &path, wanted, is_exempt),
@@ -34,7 +33,14 @@ pub(super) fn find_path(
     }
 }
 
-fn below<'a>(value: &'a Value, name: &str, is_exempt: &impl Fn(&str) -> bool) -> Option<&'a str> {
+/// Whether the last steps of a path are `wanted`, except for case and separators.
+pub(super) fn ends_like(path: &str, wanted: &str) -> bool {
+    let mut ends = path.match_indices('.').map(|(at, _)| &path[at..]).chain([path]);
+    ends.any(|end| letters(end).eq(letters(wanted)))
+}
+
+/// As [`find`], in any value.
+pub(super) fn below<'a>(value: &'a Value, name: &str, is_exempt: &impl Fn(&str) -> bool) -> Option<&'a str> {
     match value {
         Value::Map(map) => find(map, name, is_exempt),
         Value::Array(items) => items.iter().find_map(|item| below(item, name, is_exempt)),

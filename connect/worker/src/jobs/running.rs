@@ -75,6 +75,11 @@ impl<'a> Running<'a> {
             if self.definition.class.kind == connector::Kind::Source {
                 return Err(Fault::lasting(cause, REMEDY));
             }
+            if self.definition.pipe.is_some() {
+                let remedy = "correct the steps. If only single records are bad, errors.tolerance=all skips them, and \
+                              errors.deadletterqueue.topic.name=TOPIC keeps them there, unmasked";
+                return Err(Fault::lasting(cause, remedy));
+            }
             let remedy = format!(
                 "{}. If only single records are bad, errors.tolerance=all with errors.deadletterqueue.topic.name=TOPIC \
                  moves them to that topic",

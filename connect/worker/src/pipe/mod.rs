@@ -5,10 +5,12 @@
 //! | `passage` | from a record of the input to its records for the output; the steps are in `connect_model::transforms::pipe` |
 //! | `schemas`, `avro`, `json_schema` | the schemas of both topics in the registry |
 //! | `input`, `sample` | the configs of the input, and records from both of its ends |
+//! | `cycle` | the check that no record returns to the input |
 //! | `../jobs/pipe` | the task, with its transactions |
 //! | `../rest/preview` | the dry run |
 
 mod avro;
+pub(crate) mod cycle;
 mod input;
 mod json_schema;
 mod passage;
@@ -17,10 +19,11 @@ mod schemas;
 
 use std::time::Duration;
 
-use connect_model::Text;
 use connect_model::converters::Role;
 use connect_model::settings::{Config, Plugin, Problems, Settings, below};
 use connect_model::transforms::pipe::Pipe;
+use connect_model::transforms::{Mask, SaltedHash};
+use connect_model::{Text, Value};
 use connector::{Class, Connector, Kind, Step, Task, TaskContext};
 pub(crate) use input::InputTopic;
 pub(crate) use passage::{Copied, Halt, Passage};
@@ -129,6 +132,13 @@ impl PipeSettings {
         };
         read.steps()?;
         Ok(read)
+    }
+
+    /// A few digits that change with the secret of the hashes; `None` without one.
+    pub(crate) fn secret_mark(&self) -> Option<String> {
+        let mut mark = Value::from(PIPE.plugin.class);
+        Mask::Hash(SaltedHash::new("SHA-256", self.settings.text("hash.secret")?)?).apply(&mut mark).ok()?;
+        Some(format!("{:.6}", mark.as_str()?))
     }
 
     fn steps(&self) -> Result<Pipe, Problems> {

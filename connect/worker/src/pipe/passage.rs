@@ -12,7 +12,7 @@ use registry_client::Part;
 use registry_converters::ConversionError;
 
 use super::schemas::{Framed, Schemas};
-use super::{InputTopic, PipeSettings};
+use super::{InputTopic, PipeSettings, json_schema};
 
 const PARTS: [Part; 2] = [Part::Key, Part::Value];
 
@@ -65,9 +65,7 @@ impl Passage {
     ) -> Result<Option<Copied>, Halt> {
         let input = input(origin, value);
         let (frames, decoded) = self.decode(input).await?;
-        let json = frames[1].as_ref().zip(value).and_then(|(frame, bytes)| frame.json(bytes));
-        let json =
-            json.filter(|_| self.schemas.edits_json()).and_then(|json| Some((json, decoded[1].clone()?)));
+        let json = self.original_json(frames[1].as_ref(), value, decoded[1].as_ref());
         let Some(output) = self.steps.apply(input, decoded)? else { return Ok(None) };
         let Output { timestamp_ms, key, value, mut headers, needs_tombstone } = output;
         let has_same_key = key == Written::Same;
@@ -139,11 +137,14 @@ impl Passage {
         let mut texts = [None, None];
         for (at, bytes) in [&origin.key, &origin.value].into_iter().enumerate() {
             let frame = self.schemas.frame(PARTS[at], bytes.as_ref(), &origin.headers).await.ok().flatten();
-            let data = match frame.zip(bytes.as_ref()) {
-                Some((mut frame, bytes)) => {
-                    self.schemas.decode(&mut frame, bytes, &origin.headers).await.ok()
+            let (bytes, data) = match frame.zip(bytes.as_ref()) {
+                Some((frame, bytes)) if let Some(json) = frame.json(bytes) => {
+                    (Some(bytes.slice_ref(json)), None)
                 }
-                None => None,
+                Some((mut frame, bytes)) => {
+                    (Some(bytes.clone()), self.schemas.decode(&mut frame, bytes, &origin.headers).await.ok())
+                }
+                None => (bytes.clone(), None),
             };
             texts[at] = self.steps.text_of(bytes.as_ref(), data.as_ref());
         }
@@ -156,9 +157,13 @@ impl Passage {
         for value in [origin.value.as_ref(), None] {
             let input = input(origin, value);
             let ([_, frame], decoded) = self.decode(input).await?;
-            let Some(output) = self.steps.apply(input, decoded)? else { break };
-            if let (Some(frame), Written::Registered(data)) = (&frame, &output.value) {
+            let json = self.original_json(frame.as_ref(), value, decoded[1].as_ref());
+            let Some(mut output) = self.steps.apply(input, decoded)? else { break };
+            if let (Some(frame), Written::Registered(data)) = (&frame, &mut output.value) {
                 self.schemas.check(frame, data).await?;
+                if let Some((json, input)) = json {
+                    *data = json_schema::as_written(data, &input, json).map_err(Halt::Bad)?;
+                }
             }
             let mut text = |written: &Written, same: Option<&String>| match written {
                 Written::Same => same.cloned(),
@@ -174,6 +179,16 @@ impl Passage {
             }
         }
         Ok(shown)
+    }
+
+    /// The JSON of a value with a JSON Schema, and what it was decoded to, unless transforms can change all of it.
+    fn original_json<'a>(
+        &self,
+        frame: Option<&Framed>,
+        value: Option<&'a Bytes>,
+        decoded: Option<&Data>,
+    ) -> Option<(&'a [u8], Data)> {
+        Some((frame?.json(value?).filter(|_| self.schemas.edits_json())?, decoded?.clone()))
     }
 
     async fn decode(&mut self, input: Input<'_>) -> Result<([Option<Framed>; 2], [Option<Data>; 2]), Halt> {

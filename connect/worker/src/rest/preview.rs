@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::call::{Answer, Call, ok};
 use crate::changes::patched;
 use crate::error::Error;
-use crate::pipe::{Halt, InputTopic, Passage, sample};
+use crate::pipe::{Halt, InputTopic, Passage, cycle, sample};
 
 const SHOWN_DEFAULT: usize = 5;
 const TEXT_CHARS_MAX: usize = 10_000;
@@ -21,6 +21,8 @@ pub(super) async fn preview(call: &Call) -> Answer {
     let count = call.query.get("records").map(|text| text.parse()).transpose();
     let count = count.map_err(|_| Error::invalid("records must be a number"))?.unwrap_or(SHOWN_DEFAULT);
 
+    call.refresh().await;
+    cycle::check(&call.worker, &name, settings)?;
     let input = InputTopic::describe(&definition.clients, &settings.from).await?;
     let input = input.ok_or_else(|| Error::not_found(format!("The topic {}", settings.from)))?;
     let mut passage = Passage::new(settings, &input, call.worker.settings.registry.clone())?;
@@ -28,6 +30,7 @@ pub(super) async fn preview(call: &Call) -> Answer {
     let has_decoded = passage.survey(&origins).await?;
     let has_values = origins.iter().any(|origin| origin.value.is_some());
     let unmatched = Vec::from_iter(passage.steps.unmatched().filter(|_| has_decoded).map(str::to_owned));
+    let absent = Vec::from_iter(passage.steps.absent().filter(|_| has_decoded).map(str::to_owned));
 
     let (mut shown, mut passed, mut bad, mut problem) = (Vec::new(), 0, 0, None);
     for origin in origins.iter().rev() {
@@ -65,6 +68,7 @@ pub(super) async fn preview(call: &Call) -> Answer {
         "bad": bad,
         "is_checked": has_values,
         "unmatched": unmatched,
+        "absent": absent,
         "problem": problem.map(|text| definition.secrets.hide_in(&text)),
         "records": shown,
     }))

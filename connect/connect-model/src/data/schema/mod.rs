@@ -124,6 +124,14 @@ impl Schema {
         self.time_type().is_some_and(|name| name.starts_with("timestamp-"))
     }
 
+    /// The name of the struct for a `oneOf` of JSON Schema, unless that has a title. It has a field for each branch, whose name starts so.
+    pub const JSON_UNION: &str = "io.confluent.connect.json.OneOf";
+
+    /// Whether it is such a struct.
+    pub fn is_json_union(&self) -> bool {
+        self.fields().first().is_some_and(|field| field.name().starts_with(Self::JSON_UNION))
+    }
+
     /// The fields of a struct; other types have none.
     pub fn fields(&self) -> &[Field] {
         &self.0.fields

@@ -9,10 +9,13 @@ use crate::java::{DAY_MS, float_text};
 use crate::transforms::hidden::{Place, at_place};
 use crate::transforms::masking::emptied;
 use crate::transforms::shape::without_fields;
+use crate::transforms::spelling;
 use crate::{Data, DataError, Decimal, Field, Logical, Map, Schema, SchemaCache, Type, Value};
 
 pub(super) struct Assignments {
     formulas: Vec<(String, Formula)>,
+    /// The names of the fields that a later step hides.
+    hidden: Vec<String>,
     plans: SchemaCache<Plan>,
 }
 
@@ -23,8 +26,8 @@ struct Plan {
 }
 
 impl Assignments {
-    pub(super) fn new(formulas: Vec<(String, Formula)>) -> Self {
-        Self { formulas, plans: SchemaCache::default() }
+    pub(super) fn new(formulas: Vec<(String, Formula)>, hidden: Vec<String>) -> Self {
+        Self { formulas, hidden, plans: SchemaCache::default() }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -58,6 +61,11 @@ impl Assignments {
         let (Some(schema), Value::Struct(values)) = (&mut data.schema, &mut data.value) else {
             for ((row, path), result) in steps {
                 let value = result.map(schemaless).transpose()?.unwrap_or_default();
+                if let Some(name) =
+                    self.hidden.iter().find_map(|name| spelling::below(&value, name, &|_| false))
+                {
+                    return fail(format!("set.{path} would copy {name:.200}, which the pipe hides"));
+                }
                 set_in_map(&mut data.value, row.iter().copied().chain(path.split('.')), value)
                     .map_err(|error| error.in_field(path))?;
             }
@@ -118,6 +126,9 @@ fn plan(
                 let (at, next) = found.ok_or_else(|| failed(&format!("the schema has no struct {name}")))?;
                 parent.push(at);
                 inner = next;
+            }
+            if inner.is_json_union() {
+                return Err(failed("a field cannot be set inside a union"));
             }
             let (at, old) = inner.field(last).map_or((inner.fields().len(), None), |(at, it)| (at, Some(it)));
             let field =

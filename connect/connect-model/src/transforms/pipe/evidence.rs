@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use cel_filter::Node;
 
-use super::parts::Part;
+use super::parts::{Part, paths};
 use crate::{Schema, Text, Value};
 
 #[derive(Default)]
@@ -84,14 +84,6 @@ impl Evidence {
 const TEXTS_MAX: usize = 64;
 const HEADERS_MAX: usize = 256;
 
-fn paths(schema: &Schema) -> Vec<String> {
-    let fields = schema.fields().iter().flat_map(|field| {
-        let below = paths(field.schema()).into_iter().map(|rest| format!("{}.{rest}", field.name()));
-        below.chain([field.name().to_owned()])
-    });
-    fields.chain(schema.items().map(paths).unwrap_or_default()).collect()
-}
-
 fn leaves<'a>(part: Part<'a>, visit: &mut dyn FnMut(&'a Value)) {
     visit(part.value);
     part.children().for_each(|(_, child)| leaves(child, visit));
@@ -103,7 +95,7 @@ fn text_of(value: &Value) -> Option<Text> {
     Some(text).filter(|text| !matches!(text.as_str(), "" | "0"))
 }
 
-/// Whether `other` has the text as a whole word, is that number in binary, or has either behind a schema id.
+/// Whether `other` has the text as a whole word in any case, is that number in binary, or has either behind a schema id.
 fn shows(other: &Value, text: &str) -> bool {
     let bytes = match other {
         Value::String(text) => text.as_bytes(),
@@ -112,13 +104,13 @@ fn shows(other: &Value, text: &str) -> bool {
     };
     let binary =
         bytes.try_into().map(i64::from_be_bytes).or(bytes.try_into().map(i32::from_be_bytes).map(i64::from));
-    let other = String::from_utf8_lossy(bytes);
+    let (other, lower) = (String::from_utf8_lossy(bytes).to_lowercase(), text.to_lowercase());
     let is_word = |(at, _)| {
         !other[..at].ends_with(char::is_alphanumeric)
-            && !other[at + text.len()..].starts_with(char::is_alphanumeric)
+            && !other[at + lower.len()..].starts_with(char::is_alphanumeric)
     };
     binary.is_ok_and(|number| text.parse() == Ok(number))
-        || other.match_indices(text).any(is_word)
+        || other.match_indices(&lower).any(is_word)
         || matches!(bytes, [0, _, _, _, _, data @ ..] if encodes(data, text))
 }
 

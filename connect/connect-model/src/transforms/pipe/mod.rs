@@ -189,7 +189,12 @@ impl Pipe {
 
     /// The paths in its settings that no surveyed record has had, except for optional ones.
     pub fn unmatched(&self) -> impl Iterator<Item = &str> {
-        self.hiding.unmatched().chain(self.unread.iter().map(String::as_str))
+        self.hiding.unmatched(false).chain(self.unread.iter().map(String::as_str))
+    }
+
+    /// The optional paths to hide that no surveyed record has had.
+    pub fn absent(&self) -> impl Iterator<Item = &str> {
+        self.hiding.unmatched(true)
     }
 
     /// The ids of what it has learned since the last call, which later tasks [recall](Self::recall).
@@ -223,4 +228,9 @@ impl Pipe {
             self.formats.read(Root::Value, input.value, value)?,
         ])
     }
+}
+
+/// Whether the path `inner` is `outer`, or leads into it. The empty path is the whole value.
+pub fn is_within(inner: &str, outer: &str) -> bool {
+    outer.is_empty() || inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }

@@ -4,6 +4,7 @@ use cel_filter::{Computed, Formula, Node, View};
 
 use super::Input;
 use crate::error::Outcome;
+use crate::transforms::hidden::Place;
 use crate::{Data, DataError, Field, Schema, Type, Value};
 
 /// The fields of a change event that hold a row.
@@ -24,17 +25,27 @@ pub(super) struct Scope<'a> {
 
 impl<'a> Part<'a> {
     pub(super) fn of(data: &'a Data) -> Self {
-        Self { schema: data.schema.as_ref(), value: &data.value }
+        Self::new(data.schema.as_ref(), &data.value)
+    }
+
+    /// A union of JSON Schema is its branch, as in the JSON.
+    fn new(schema: Option<&'a Schema>, value: &'a Value) -> Self {
+        if let (Some(union), Value::Struct(values)) = (schema, value)
+            && union.is_json_union()
+            && let Some((field, value)) =
+                union.fields().iter().zip(values).find(|(_, value)| !value.is_null())
+        {
+            return Self::new(Some(field.schema()), value);
+        }
+        Self { schema, value }
     }
 
     pub(super) fn field(self, name: &str) -> Option<Self> {
         match self.value {
-            Value::Map(map) => {
-                Some(Self { schema: self.schema.and_then(Schema::items), value: map.get(name)? })
-            }
+            Value::Map(map) => Some(Self::new(self.schema.and_then(Schema::items), map.get(name)?)),
             Value::Struct(values) => {
                 let (at, schema) = self.schema?.field(name)?;
-                Some(Self { schema: Some(schema), value: values.get(at)? })
+                Some(Self::new(Some(schema), values.get(at)?))
             }
             _ => None,
         }
@@ -115,12 +126,10 @@ impl<'a> Node<'a> for Part<'a> {
         let (fields, items) = self.schema.map_or((&[][..], None), |it| (it.fields(), it.items()));
         let values = values.iter().enumerate().map(move |(at, value)| {
             let field = fields.get(at);
-            (field.map_or("", Field::name), Self { schema: field.map(Field::schema).or(items), value })
+            (field.map_or("", Field::name), Self::new(field.map(Field::schema).or(items), value))
         });
         values.chain(
-            entries
-                .iter()
-                .filter_map(move |(name, value)| Some((name.as_str()?, Self { schema: items, value }))),
+            entries.iter().filter_map(move |(name, value)| Some((name.as_str()?, Self::new(items, value)))),
         )
     }
 }
@@ -144,6 +153,39 @@ impl<'a> Scope<'a> {
         };
         formula.evaluate(&record, [self.key, row]).map_err(|error| DataError::new(error.to_string()))
     }
+}
+
+/// The places of the field at a path, which also leads through arrays, and into each branch of a union of JSON Schema.
+pub(super) fn places(schema: &Schema, path: &str) -> Vec<Place> {
+    let below =
+        |at: usize, inner, rest| places(inner, rest).into_iter().map(move |place| [vec![at], place].concat());
+    let fields = schema.fields().iter().map(Field::schema);
+    match (schema.items(), schema.field(path), path.split_once('.')) {
+        (Some(items), ..) if schema.kind() == Type::Array => places(items, path),
+        // A map can have the field, too.
+        _ if schema.is_json_union() && fields.clone().all(|branch| branch.kind() != Type::Map) => {
+            fields.enumerate().flat_map(|(at, branch)| below(at, branch, path)).collect()
+        }
+        (_, Some((at, _)), _) => vec![vec![at]],
+        (_, None, Some((first, rest))) => {
+            schema.field(first).into_iter().flat_map(|(at, inner)| below(at, inner, rest)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The paths of all fields.
+pub(super) fn paths(schema: &Schema) -> Vec<String> {
+    let mut all = schema.items().map(paths).unwrap_or_default();
+    for field in schema.fields() {
+        if schema.is_json_union() {
+            all.extend(paths(field.schema()));
+        } else {
+            all.push(field.name().to_owned());
+            all.extend(paths(field.schema()).into_iter().map(|rest| format!("{}.{rest}", field.name())));
+        }
+    }
+    all
 }
 
 /// The schema with another one in place of the field at `place`, which also leads through arrays.

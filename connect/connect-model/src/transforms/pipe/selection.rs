@@ -10,7 +10,7 @@ use cel_filter::{Computed, Formula, Node};
 use super::parts::{Part, Scope};
 use crate::error::{Outcome, fail};
 use crate::transforms::masking::emptied;
-use crate::{Data, Map, Value};
+use crate::{Data, Map, Schema, Value};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Selected {
@@ -74,13 +74,14 @@ pub(super) fn select(filter: &Formula, scope: &Scope<'_>, data: &mut Data) -> Ou
 fn only_key(row: Part<'_>, key: Part<'_>) -> Value {
     match row.value {
         _ if !matches!(key.value, Value::Struct(_) | Value::Map(_)) => Value::Null,
-        Value::Struct(_) => Value::Struct(Vec::from_iter(row.children().map(|(name, column)| {
-            match column.schema.is_some_and(|schema| schema.is_optional()) {
-                _ if key.field(name).is_some() => column.value.clone(),
+        Value::Struct(values) => {
+            let columns = row.schema.map_or(&[][..], Schema::fields).iter().zip(values);
+            Value::Struct(Vec::from_iter(columns.map(|(field, value)| match field.schema().is_optional() {
+                _ if key.field(field.name()).is_some() => value.clone(),
                 true => Value::Null,
-                false => emptied(column.value),
-            }
-        }))),
+                false => emptied(value),
+            })))
+        }
         _ => Map::from_iter(key.children().map(|(name, column)| (name, column.value.clone()))).into(),
     }
 }

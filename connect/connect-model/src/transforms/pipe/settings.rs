@@ -2,12 +2,12 @@
 
 use cel_filter::{Formula, Root};
 
-use super::Pipe;
 use super::assignments::Assignments;
 use super::chained::Chained;
 use super::formats::Formats;
 use super::hiding::{Action, Hiding, Keys, Rule};
 use super::plain::Wanted;
+use super::{Pipe, is_within};
 use crate::Text;
 use crate::settings::{Config, Key, Placeholder, Problems, Settings};
 use crate::transforms::{Chain, Mask, SaltedHash};
@@ -70,11 +70,7 @@ impl Pipe {
         for (path, text) in settings.family("set.") {
             let key = format!("set.{path}");
             check_path(&key, &path)?;
-            let overlaps = |other: &str| {
-                [(&*path, other), (other, &*path)].iter().any(|(long, short)| {
-                    long.strip_prefix(short).is_some_and(|it| it.is_empty() || it.starts_with('.'))
-                })
-            };
+            let overlaps = |other: &str| is_within(&path, other) || is_within(other, &path);
             let others = assigned.iter().map(|(other, _): &(String, _)| other.as_str());
             if assigned.len() == PATHS_MAX {
                 return Err(Problems::of(&key, format!("a pipe sets {PATHS_MAX} fields at most")));
@@ -94,6 +90,7 @@ impl Pipe {
             Some("hash") => Keys::Hash(hash(settings)?),
             _ => Keys::Check,
         };
+        let hidden = rules.iter().map(|rule| rule.name().to_owned()).collect();
         Ok(Self {
             unread: read.iter().filter(|path| !path.is_empty()).map(|path| path.join(".")).collect(),
             filter,
@@ -105,7 +102,7 @@ impl Pipe {
                 Placeholder::read(settings)?,
                 &Vec::from_iter(assigned.iter().map(|it| it.0.as_str())),
             ),
-            assignments: Assignments::new(assigned),
+            assignments: Assignments::new(assigned, hidden),
             chained: Chained::new(topic, chain)?,
             formats: Formats::new(wanted)?,
         })
@@ -144,7 +141,7 @@ fn rules(settings: &Settings) -> Result<Vec<Rule>, Problems> {
 fn hash(settings: &Settings) -> Result<SaltedHash, Problems> {
     let secret = settings.text("hash.secret").filter(|secret| secret.len() >= SECRET_BYTES_MIN);
     secret.and_then(|secret| SaltedHash::new("SHA-256", secret)).ok_or_else(|| {
-        Problems::of("hash.secret", format!("hashes need a secret of at least {SECRET_BYTES_MIN} bytes"))
+        Problems::of("hash.secret", format!("hashes need a secret of at least {SECRET_BYTES_MIN} bytes; docs/pipes.md shows where to set it"))
     })
 }
 

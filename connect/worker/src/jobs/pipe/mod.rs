@@ -27,7 +27,7 @@ use super::unused_topic::{self, Records};
 use crate::definition::SinkSettings;
 use crate::handle::Wish;
 use crate::lookup::joined_origins;
-use crate::pipe::{InputTopic, Passage, PipeSettings, sample};
+use crate::pipe::{InputTopic, Passage, PipeSettings, cycle, sample};
 
 /// A transaction has about so many bytes of input at most.
 const BATCH_BYTES: usize = 4 << 20;
@@ -76,6 +76,7 @@ async fn open<'a>(
     let (Running { worker, handle, .. }, clients) = (task, &task.definition.clients);
     let PipeSettings { from, to, .. } = settings;
     task.check_writable(to).await?;
+    cycle::check(worker, &handle.job.connector, settings)?;
     let input = InputTopic::describe(clients, from).await?;
     let input = input.ok_or_else(|| Fault::temporary(format!("the topic {from} does not exist yet")))?;
     let mut passage = Passage::new(settings, &input, worker.settings.registry.clone())?;

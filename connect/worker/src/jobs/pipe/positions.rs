@@ -22,6 +22,8 @@ pub(super) struct Positions<'a> {
     task: Running<'a>,
     /// The input and the output: the name, the client that uses it, and its id at the start.
     topics: [(TopicName, NetworkClient, Uuid); 2],
+    /// It follows the ids, so that the hashes in one output have one secret.
+    secret_mark: Option<String>,
     continuity: Continuity,
     /// Where reading continues in the partitions that have moved since the last commit.
     moved: BTreeMap<TopicPartition, Offset>,
@@ -40,6 +42,7 @@ impl<'a> Positions<'a> {
                 (settings.from.as_str().into(), input.0, input.1),
                 (settings.to.as_str().into(), output.0, output.1),
             ],
+            secret_mark: settings.secret_mark(),
             continuity: Continuity::new(
                 task.definition.clients.may_skip_expired,
                 task.handle.notices.clone(),
@@ -72,9 +75,11 @@ impl<'a> Positions<'a> {
                     "stop the pipe, set or reset its offsets with milena connector offsets, and resume it",
                 )
             };
+            let metadata = committed.get(partition).map_or("", |it| &it.metadata);
+            let (ids, mark) = metadata.split_once(' ').unwrap_or((metadata, ""));
             match committed.get(partition) {
-                Some(it) if it.metadata.starts_with(OUTPUT_PREFIX) && it.metadata != self.metadata() => {
-                    if !it.metadata.ends_with(&self.topics[0].2.to_string()) {
+                Some(_) if ids.starts_with(OUTPUT_PREFIX) && ids != self.ids() => {
+                    if !ids.ends_with(&self.topics[0].2.to_string()) {
                         return Err(unsure("the pipe's offset was copied from another cluster"));
                     }
                     if has_copied {
@@ -84,6 +89,19 @@ impl<'a> Positions<'a> {
                         .notices
                         .note("to", "the output topic is new, so the pipe copies all records again");
                     consumer.seek_to_beginning(slice::from_ref(partition))?;
+                }
+                Some(_)
+                    if ids == self.ids()
+                        && !mark.is_empty()
+                        && self.secret_mark.as_ref().is_some_and(|own| own != mark) =>
+                {
+                    return Err(Fault::lasting(
+                        format!(
+                            "{} has hashes with another secret, so one value would get two hashes",
+                            self.topics[1].0
+                        ),
+                        "set the earlier hash.secret, or delete that topic to copy all records again",
+                    ));
                 }
                 Some(it) => self.continuity.place(partition, it.offset),
                 None if has_copied => return Err(unsure("the pipe's offset has expired or was deleted")),
@@ -152,7 +170,8 @@ impl<'a> Positions<'a> {
         for origin in uncopied.iter().rev() {
             self.moved.insert(origin.partition.clone(), origin.offset);
         }
-        let (mut read, metadata) = (consumer.positions(), self.metadata());
+        let metadata = self.secret_mark.iter().fold(self.ids(), |ids, mark| format!("{ids} {mark}"));
+        let mut read = consumer.positions();
         let facts = self.moved.keys().map(|partition| self.fact(partition)).collect();
         // With the leader epoch, the next consumer notices a truncated log (KIP-320).
         let offsets = std::mem::take(&mut self.moved).into_iter().map(|(partition, offset)| {
@@ -169,11 +188,11 @@ impl<'a> Positions<'a> {
         new.map_or(Ok(()), |(name, ..)| Err(Fault::temporary(format!("{name} was deleted and recreated"))))
     }
 
-    fn metadata(&self) -> String {
+    fn ids(&self) -> String {
         format!("{OUTPUT_PREFIX}{}:{}", self.topics[1].2, self.topics[0].2)
     }
 
     fn fact(&self, partition: &TopicPartition) -> Text {
-        format!("{}{}", commit_prefix(Some(partition)), self.metadata()).into()
+        format!("{}{}", commit_prefix(Some(partition)), self.ids()).into()
     }
 }

@@ -1,5 +1,6 @@
 //! Edits the text of a JSON Schema where the Connect schemas of input and output differ, and where the steps replace values.
 
+use connect_model::transforms::pipe::is_within;
 use connect_model::{Schema, Text};
 use registry_converters::json_schema_of;
 use schemas::json::{Comments, Json};
@@ -88,8 +89,7 @@ impl Deriver<'_> {
             [only] => **only = self.derive(only, path, input, output)?,
             several => {
                 for (branch, old) in several.iter_mut().zip(input.fields()) {
-                    let (path, (_, new)) = (below(path, old.name()), output.field(old.name())?);
-                    **branch = self.derive(branch, &path, old.schema(), new)?;
+                    **branch = self.derive(branch, path, old.schema(), output.field(old.name())?.1)?;
                 }
             }
         }
@@ -124,9 +124,4 @@ impl Deriver<'_> {
 
 fn below(path: &str, name: &str) -> String {
     if path.is_empty() { name.into() } else { format!("{path}.{name}") }
-}
-
-/// The empty path is the whole value.
-fn is_within(inner: &str, outer: &str) -> bool {
-    outer.is_empty() || inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }

@@ -2,7 +2,6 @@
 
 use connect_model::converters::JsonFormat;
 use connect_model::{Data, DataError, Map, Schema, Value};
-use registry_converters::JSON_SCHEMA_UNION;
 
 type Part<'a> = (Option<&'a Schema>, &'a Value);
 
@@ -24,7 +23,7 @@ fn merged(output @ (schema, value): Part<'_>, input: Part<'_>, written: &Value) 
         }
         (Some(schema), Value::Struct(_), ..) => {
             let mut fields = schema.fields().iter().map(|it| (it.name(), field(output, it.name())));
-            if schema.name() == Some(JSON_SCHEMA_UNION) {
+            if schema.is_json_union() {
                 let branch = fields.find(|(_, (_, value))| !value.is_null());
                 return branch.map_or(Value::Null, |(name, new)| merged(new, field(input, name), written));
             }

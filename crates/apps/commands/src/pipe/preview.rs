@@ -51,13 +51,16 @@ impl Preview {
         let (Self { topic, response }, sampled) =
             (self, counted(&self.response, "sampled", "sampled record"));
         let unmatched = items(response, "unmatched").iter().filter_map(Json::as_str);
+        let problem = response.get("problem").and_then(Json::as_str).map(one_line);
         Failure::of_all(unmatched.map(|path| {
             let reason = format!("{} matches no field in {sampled} of {topic}", one_line(path));
-            Failure::usage("connector", reason)
-                .with("correct the path; a path to hide that ends with ? need not match")
+            Failure::usage("connector", reason).with(problem.as_deref().unwrap_or("correct the path"))
         }))?;
-        if let Some(problem) = response.get("problem").and_then(Json::as_str) {
-            return Err(Failure::usage("connector", format!("the pipe would fail: {}", one_line(problem))));
+        if let Some(problem) = problem {
+            return Err(Failure::usage("connector", format!("the pipe would fail: {problem}")));
+        }
+        for path in items(response, "absent").iter().filter_map(Json::as_str) {
+            caller.warn(format!("{}? matches no field in {sampled} of {topic}", one_line(path)));
         }
         if !is(response, "is_checked") {
             caller.warn(format!(

@@ -148,6 +148,11 @@ pub(crate) fn warnings(before: &Config, after: &Config) -> Vec<String> {
                 "the records already in {topic} still have {path}; delete the topic to copy them again"
             ));
         }
+        if before.get("where") != after.get("where") {
+            warnings.push(format!(
+                "the earlier filter has selected the records already in {topic}; delete the topic to copy them again"
+            ));
+        }
     }
     warnings
 }

@@ -3,21 +3,37 @@
 use bytes::Bytes;
 use cel_filter::Root;
 
-use super::{Rule, outer_paths};
+use super::{Rule, UNMATCHED, outer_paths};
 use crate::converters::JsonFormat;
 use crate::error::{Outcome, fail};
+use crate::transforms::pipe::Stop;
 use crate::transforms::pipe::parts::Part;
 use crate::transforms::spelling;
 use crate::{Map, Value};
 
-/// Fails if a record has the field in a form that the path misses: with another spelling, below other fields, or inside a string.
+/// Fails unless a record may be without the field.
 pub(super) fn check(
     rules: &[Rule],
     rule: &Rule,
     is_change: bool,
     map: &Map,
     text: Option<&Bytes>,
-) -> Outcome<()> {
+) -> Result<(), Stop> {
+    // A change event has all columns, so this one was renamed, or added later.
+    let has_row =
+        is_change && !rule.column().contains('.') && matches!(map.get("after"), Some(Value::Map(_)));
+    let is_needed = !rule.is_optional && (!rule.evidence.is_found || has_row);
+    let cause = match search(rules, rule, is_change, map, text) {
+        searched if !is_needed => return Ok(searched?),
+        Err(error) => return Err(Stop::Unsafe { cause: error.to_string(), remedy: "correct the path" }),
+        Ok(()) if rule.evidence.is_found => format!("the change event has no column {}", rule.path()),
+        Ok(()) => format!("no record has the field {}", rule.path()),
+    };
+    Err(Stop::Unsafe { cause, remedy: UNMATCHED })
+}
+
+/// Fails if a record has the field in a form that the path misses: with another spelling, below other fields, or inside a string.
+fn search(rules: &[Rule], rule: &Rule, is_change: bool, map: &Map, text: Option<&Bytes>) -> Outcome<()> {
     // The map may have only the members that the paths name.
     let whole = text
         .and_then(|text| JsonFormat::default().read(None, text).ok())
@@ -33,9 +49,8 @@ pub(super) fn check(
         return fail(format!("{} cannot be hidden inside a string; hide the whole string", rule.path()));
     }
     let Value::Map(members) = &whole else { return Ok(()) };
-    let name_of = |rule: &Rule| rule.path().rsplit('.').next().unwrap_or_default().to_owned();
     let misspelled =
-        spelling::find(members, &name_of(rule), &|name| rules.iter().any(|rule| name_of(rule) == name));
+        spelling::find(members, rule.name(), &|name| rules.iter().any(|rule| rule.name() == name));
     let in_row = if is_change { Rule::column } else { Rule::path };
     let is_hidden = |path: &str| rules.iter().any(|rule| in_row(rule) == path);
     let moved = || part.rows().find_map(|row| spelling::find_path(row.value, "", in_row(rule), &is_hidden));

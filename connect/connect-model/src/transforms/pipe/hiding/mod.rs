@@ -19,7 +19,8 @@ use crate::transforms::hidden::{at_path, at_place, has_path};
 use crate::transforms::{Mask, SaltedHash};
 use crate::{Data, DataError, Map, SchemaCache, Text, Value};
 
-const UNMATCHED: &str = "correct the path, or end it with ? if the field is optional";
+const UNMATCHED: &str =
+    "correct the path, which starts inside the value, or end it with ? if the field may be missing";
 const IN_KEY: &str = "hash the field, which also hashes it in the key; or set key=hash to hash whole keys, or key=keep to show them";
 const SHOWN: &str = "set key=hash to hash whole keys, or key=keep to copy keys and headers anyway";
 /// Debezium's headers that repeat a key, when an update changes it.
@@ -73,6 +74,11 @@ impl Rule {
 
     pub(super) fn column(&self) -> &str {
         &self.paths[3]
+    }
+
+    /// The last step of the path.
+    pub(super) fn name(&self) -> &str {
+        self.path().rsplit('.').next().unwrap_or_default()
     }
 
     /// The paths at which a key or a value can have the field, each once.
@@ -236,11 +242,6 @@ fn in_map(
         found.extend(paths.iter().filter(|path| has_path(map, path)).map(|path| (rule, path)));
         if found.len() > earlier {
             rule.check_key(root)?;
-        } else if root == Root::Value && !rule.is_optional && !rule.evidence.is_found {
-            return Err(Stop::Unsafe {
-                cause: format!("no record has the field {}", rule.path()),
-                remedy: UNMATCHED,
-            });
         } else if root == Root::Value {
             absence::check(rules, rule, is_change, map, text)?;
         }

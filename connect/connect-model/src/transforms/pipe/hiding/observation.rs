@@ -7,10 +7,9 @@ use cel_filter::{Node, Root};
 
 use super::{Hiding, Keys, Rule};
 use crate::error::Outcome;
-use crate::transforms::hidden::place_of;
 use crate::transforms::pipe::Input;
 use crate::transforms::pipe::evidence::Exposure;
-use crate::transforms::pipe::parts::Part;
+use crate::transforms::pipe::parts::{Part, places};
 use crate::{Data, Text, Value};
 
 const FOUND: &str = "found";
@@ -21,8 +20,11 @@ impl Hiding {
         self.rules.iter().any(|rule| !rule.evidence.is_found || rule.evidence.key != Exposure::Apart)
     }
 
-    pub(in super::super) fn unmatched(&self) -> impl Iterator<Item = &str> {
-        self.rules.iter().filter(|rule| !rule.is_optional && !rule.evidence.is_found).map(Rule::path)
+    pub(in super::super) fn unmatched(&self, is_optional: bool) -> impl Iterator<Item = &str> {
+        self.rules
+            .iter()
+            .filter(move |rule| rule.is_optional == is_optional && !rule.evidence.is_found)
+            .map(Rule::path)
     }
 
     pub(in super::super) fn take_facts(&mut self) -> Vec<Text> {
@@ -50,7 +52,7 @@ impl Hiding {
             _ = self.observed.get(schema, || {
                 for rule in &mut self.rules {
                     let paths = rule.paths(Root::Value, whole.is_change());
-                    if paths.iter().any(|path| place_of(schema, path).is_some()) {
+                    if paths.iter().any(|path| !places(schema, path).is_empty()) {
                         rule.evidence.add_schema(schema, &self.assigned);
                     }
                 }

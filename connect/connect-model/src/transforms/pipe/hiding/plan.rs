@@ -4,10 +4,10 @@ use cel_filter::Root;
 
 use super::{Action, Rule, UNMATCHED, outer_paths};
 use crate::error::Outcome;
-use crate::transforms::Mask;
-use crate::transforms::hidden::{Place, place_of, without};
-use crate::transforms::pipe::Stop;
-use crate::transforms::pipe::parts::replaced;
+use crate::transforms::hidden::{Place, without};
+use crate::transforms::pipe::parts::{ROWS, paths, places, replaced};
+use crate::transforms::pipe::{Stop, is_within};
+use crate::transforms::{Mask, spelling};
 use crate::{Field, Schema, Type};
 
 pub(super) struct Plan {
@@ -19,10 +19,9 @@ pub(super) struct Plan {
 pub(super) fn plan(rules: &[Rule], root: Root, is_change: bool, input: &Schema) -> Result<Plan, Stop> {
     let (mut schema, mut steps, mut drops) = (input.clone(), Vec::new(), Vec::new());
     for (index, rule) in rules.iter().enumerate() {
-        let places =
-            Vec::from_iter(rule.paths(root, is_change).iter().filter_map(|path| place_of(input, path)));
+        let places = Vec::from_iter(rule.paths(root, is_change).iter().flat_map(|path| places(input, path)));
         if places.is_empty() && root == Root::Value {
-            check_missing(rule, is_change, input)?;
+            check_missing(rules, rule, is_change, input)?;
         }
         for place in places {
             rule.check_key(root)?;
@@ -67,11 +66,12 @@ fn without_meaning(old: &Schema) -> Outcome<Schema> {
 }
 
 /// Fails unless the field may be missing from a schema.
-fn check_missing(rule: &Rule, is_change: bool, schema: &Schema) -> Result<(), Stop> {
+fn check_missing(rules: &[Rule], rule: &Rule, is_change: bool, schema: &Schema) -> Result<(), Stop> {
     for outer in outer_paths(rule.paths(Root::Value, is_change)) {
-        let Some(place) = place_of(schema, outer) else { continue };
+        let Some(place) = places(schema, outer).pop() else { continue };
         let inner = elements(schema_at(schema, &place));
         if inner.kind() != Type::Struct
+            || inner.is_json_union()
             || inner.name().is_some_and(|it| it.starts_with("io.confluent.connect."))
         {
             let cause = format!("{} cannot be hidden, because {outer} is not a plain record", rule.path());
@@ -80,6 +80,18 @@ fn check_missing(rule: &Rule, is_change: bool, schema: &Schema) -> Result<(), St
                 remedy: "hide all of that field, or name the branch of a union",
             });
         }
+    }
+    let in_row = if is_change { Rule::column } else { Rule::path };
+    let wanted = if rule.evidence.is_found { in_row(rule) } else { rule.name() };
+    let is_hidden = |path: &str| rules.iter().any(|rule| is_within(path, in_row(rule)));
+    let all = paths(schema);
+    let mut others = all.iter().filter_map(|path| match is_change {
+        true => ROWS.iter().find_map(|row| path.strip_prefix(row)?.strip_prefix('.')),
+        false => Some(path.as_str()),
+    });
+    if let Some(other) = others.find(|path| spelling::ends_like(path, wanted) && !is_hidden(path)) {
+        let cause = format!("the schema has no field {}, but it has {other:.200}", rule.path());
+        return Err(Stop::Unsafe { cause, remedy: "hide that field" });
     }
     if rule.is_optional || rule.evidence.excuses(schema) {
         return Ok(());
