@@ -170,7 +170,7 @@ pub(super) fn has_path(map: &Map, path: &str) -> bool {
         }
     }
     map.get(path).is_some()
-        || path.split_once('.').is_some_and(|(first, rest)| map.get(first).is_some_and(|it| below(it, rest)))
+        || first_step(path).is_some_and(|(first, rest)| map.get(first).is_some_and(|it| below(it, rest)))
 }
 
 pub(super) fn at_path(
@@ -181,10 +181,16 @@ pub(super) fn at_path(
     if map.get(path).is_some() {
         hide(map, path)?;
     }
-    match path.split_once('.') {
+    match first_step(path) {
         Some((first, rest)) if map.get(first).is_some() => below_path(map.entry(first), rest, hide),
         _ => Ok(()),
     }
+}
+
+/// `split_once`, whose searcher costs more than the few bytes of a path do.
+fn first_step(path: &str) -> Option<(&str, &str)> {
+    let at = path.bytes().position(|byte| byte == b'.')?;
+    Some((&path[..at], &path[at + 1..]))
 }
 
 fn below_path(value: &mut Value, path: &str, hide: &impl Fn(&mut Map, &str) -> Outcome<()>) -> Outcome<()> {

@@ -2,7 +2,7 @@
 
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::errors::{EvaluationError, Outcome, failed};
-use crate::operators;
+use crate::operators::{self, Operator};
 use crate::record::{Field, Fields, Record, Texts};
 use crate::syntax::{Expression, Kind, Macro};
 use crate::usage::Usage;
@@ -90,7 +90,13 @@ impl<'a> Evaluation<'a, '_> {
             Kind::Not => Ok(Value::Bool(!self.test(&operands[0])?)),
             Kind::Negate => operators::negate(&self.value(&operands[0])?),
             Kind::Binary(operator) => {
-                let (left, right) = (self.value(&operands[0])?, self.value(&operands[1])?);
+                let left = self.value(&operands[0])?;
+                if let (Operator::In, Value::Text(text)) = (operator, &left)
+                    && let Some(is_member) = self.is_among_literals(text, &operands[1])?
+                {
+                    return Ok(Value::Bool(is_member));
+                }
+                let right = self.value(&operands[1])?;
                 let result = operator.apply(&left, &right, &mut self.budget)?;
                 if self.rejects_spelled_numbers && operator.misses_spelled_number(&left, &right, &result) {
                     return Err(failed(
@@ -114,6 +120,17 @@ impl<'a> Evaluation<'a, '_> {
             },
             Kind::Macro(kind) => self.iterate(*kind, &operands[0], &operands[1..]),
         }
+    }
+
+    /// Searches a list such as `["DE", "FR"]` without building it. `None` for any other expression.
+    fn is_among_literals(&mut self, text: &str, list: &Expression) -> Outcome<Option<bool>> {
+        let mut is_member = matches!(list.kind, Kind::List).then_some(false);
+        for item in &list.operands {
+            let (Some(is_found), Kind::Text(literal)) = (&mut is_member, &item.kind) else { return Ok(None) };
+            self.budget.spend(ITEM_STEPS + literal.len().min(text.len()) / 4)?;
+            *is_found |= **literal == *text;
+        }
+        Ok(is_member)
     }
 
     fn values(&mut self, expressions: &'a [Expression]) -> Outcome<Vec<Value<'a>>> {

@@ -11,6 +11,11 @@ use super::Value;
 pub struct Map(Vec<(Value, Value)>);
 
 impl Map {
+    /// The caller knows that no key is repeated.
+    pub(crate) fn of_distinct(entries: Vec<(Value, Value)>) -> Self {
+        Self(entries)
+    }
+
     /// The value of a key that is a string.
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.position(name).map(|at| &self.0[at].1)

@@ -23,6 +23,8 @@ pub(super) struct Wanted {
     /// Whether all of it is read.
     is_read: bool,
     members: Vec<(Text, Wanted)>,
+    /// The [`bit`] of each of their names, so that most other names need no search.
+    name_bits: u64,
 }
 
 impl Wanted {
@@ -58,6 +60,7 @@ impl Wanted {
 
     fn member(&mut self, name: &str) -> &mut Self {
         let at = self.members.iter().position(|(known, _)| known == name).unwrap_or_else(|| {
+            self.name_bits |= bit(name);
             self.members.push((name.into(), Self::default()));
             self.members.len() - 1
         });
@@ -82,10 +85,14 @@ impl Wanted {
 
     fn object(&self, parser: &mut Parser<'_>, is_read: bool) -> Outcome<Value> {
         let (mut entries, mut copies) = (Vec::with_capacity(8), 0);
+        let (mut seen, mut may_repeat) = (0, is_read);
         entries.push((Value::Null, Value::Null));
         parser.object(|parser, name, start| {
-            let wanted = self.members.iter().find(|(known, _)| known.len() == name.len() && *known == *name);
-            let copy = match wanted {
+            let candidates = if self.name_bits & bit(&name) == 0 { &[][..] } else { &self.members };
+            let at = candidates.iter().position(|(known, _)| known.len() == name.len() && *known == *name);
+            let own = at.map_or(0, |at| 1_u64 << (at % 64));
+            (may_repeat, seen) = (may_repeat || seen & own != 0, seen | own);
+            let copy = match at.map(|at| &self.members[at]) {
                 Some((name, wanted)) if wanted.can_change => {
                     entries.push((name.clone().into(), wanted.value(parser, is_read)?));
                     return Ok(());
@@ -97,7 +104,7 @@ impl Wanted {
             if let Some(copy) = copy {
                 entries.push(((&*name).into(), copy));
                 // Only the separator and the later entries move, which are few.
-                entries[copies..].rotate_right(1);
+                (copies + 1..entries.len()).rev().for_each(|at| entries.swap(at - 1, at));
                 copies += 1;
             }
             let end = Value::Int64(parser.position() as i64);
@@ -107,16 +114,21 @@ impl Wanted {
             }
             Ok(())
         })?;
-        Ok(Map::from_iter(entries).into())
+        Ok(if may_repeat { Map::from_iter(entries) } else { Map::of_distinct(entries) }.into())
     }
 }
 
+/// Equal names have the same bit.
+fn bit(name: &str) -> u64 {
+    let ends = [name.bytes().next(), name.bytes().next_back()].map(|byte| usize::from(byte.unwrap_or(0)));
+    1 << ((name.len() * 7 + ends[0] * 3 + ends[1]) % 64)
+}
+
 fn whole(parser: &mut Parser<'_>) -> Outcome<Value> {
-    let text = parser.value()?;
-    match text.strip_prefix('"').and_then(|text| text.strip_suffix('"')) {
-        Some(content) if !content.contains('\\') => Ok(content.into()),
-        _ => JsonFormat::default().read(None, text.as_bytes()),
+    if parser.peek() == b'"' {
+        return Ok((&*parser.text()?).into());
     }
+    JsonFormat::default().read(None, parser.value()?.as_bytes())
 }
 
 /// Appends a value that [`Wanted::read`] has made of `original`, and that may have changed since.

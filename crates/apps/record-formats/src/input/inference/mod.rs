@@ -66,7 +66,7 @@ impl Inference {
         let json = Json::parse(text, Comments::Refused)
             .map_err(|error| format!("the value is not JSON: {error}"))?;
         if json.as_object().is_none() {
-            return Err("--infer-schema needs values that are JSON objects".to_owned());
+            return Err("--infer-schema needs values that are JSON objects; if each object is a value, use --json-values".to_owned());
         }
         if let Some(wider) =
             self.objects.widened(&Document::of(&json)).map_err(|conflict| conflict.to_string())?
