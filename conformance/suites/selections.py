@@ -239,6 +239,7 @@ EVERY_AREA = [
     "connect_pages",
     "connect_faults",
     "connect_iceberg",
+    "connect_pipes",
     "bus_routing",
     "jms",
     "chart",

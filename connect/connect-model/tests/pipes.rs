@@ -208,7 +208,7 @@ fn a_header_that_only_some_records_have_does_not_show_a_hidden_field() {
 
 #[test]
 fn an_optional_path_does_not_miss_another_spelling_in_a_schema() {
-    let record = typed(&["phone_no"], json!({ "phone_no": "555" }));
+    let record = typed(&["phone_no:string"], json!({ "phone_no": "555" }));
     assert!(is_unsafe(pass(&mut pipe(&[("mask", "phoneNo?")]), "", &record), "but it has phone_no"));
     assert!(pass(&mut pipe(&[("mask", "phoneNo?,phone_no")]), "", &record).is_ok());
 }
