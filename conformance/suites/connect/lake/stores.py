@@ -7,6 +7,7 @@ import json
 import secrets
 import urllib.parse
 import urllib.request
+from compression import zstd
 
 from harness.checks import case, equal, true
 from harness.clients import kcat
@@ -87,7 +88,7 @@ def aiven(site: Site) -> None:
             "format.output.fields": "timestamp",
             "format.output.envelope": "false",
         }
-        content = read.library("backports.zstd").decompress(written("json", "one", config)[f"{time:%H}/one-0000000000-0"])
+        content = zstd.decompress(written("json", "one", config)[f"{time:%H}/one-0000000000-0"])
         equal(list(map(datetime.datetime.fromisoformat, json.loads(content))), [time], "the array")
 
 
