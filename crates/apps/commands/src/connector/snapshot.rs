@@ -100,7 +100,8 @@ async fn await_start(connector: &mut Connector) -> Result<(), Failure> {
         if let Some(line) = notices.iter().find(|line| REFUSALS.iter().any(|words| line.contains(words))) {
             return Err(connector.worker.failure(FailureClass::Refused, line));
         }
-        if notices.iter().any(|line| !line.ends_with(": waits")) {
+        // The first query can still fail.
+        if notices.iter().any(|line| !line.ends_with(": waits") && !line.contains(": runs after 0 rows")) {
             break;
         }
         sleep(Duration::from_millis(200)).await;
