@@ -6,7 +6,7 @@ use bytes::Bytes;
 use connect_model::settings::{Config, Settings};
 use connect_model::transforms::pipe::{Headers, Input, Pipe, Stop, Written};
 use connect_model::transforms::{Chain, Mask, SaltedHash};
-use connect_model::{Text, Value};
+use connect_model::{Schema, Text, Value};
 use serde_json::{Value as Json, json};
 
 type Record = [Option<String>; 2];
@@ -209,8 +209,66 @@ fn a_header_that_only_some_records_have_does_not_show_a_hidden_field() {
 #[test]
 fn an_optional_path_does_not_miss_another_spelling_in_a_schema() {
     let record = typed(&["phone_no:string"], json!({ "phone_no": "555" }));
-    assert!(is_unsafe(pass(&mut pipe(&[("mask", "phoneNo?")]), "", &record), "but it has phone_no"));
+    assert!(is_unsafe(pass(&mut pipe(&[("mask", "phoneNo?")]), "", &record), "misses the field phone_no"));
     assert!(pass(&mut pipe(&[("mask", "phoneNo?,phone_no")]), "", &record).is_ok());
+}
+
+/// A record with an embedded schema, whose field `pay` is a union.
+fn with_union(branches: &[Json], chosen: usize, payload: &Json) -> String {
+    let name = |at| format!("{}.field.{at}", Schema::JSON_UNION);
+    let mut branches = branches.to_vec();
+    for (at, branch) in branches.iter_mut().enumerate() {
+        (branch["field"], branch["optional"]) = (name(at).into(), true.into());
+    }
+    let schema = structure(&[json!({"field": "pay", "type": "struct", "fields": branches})]);
+    json!({"schema": schema, "payload": {"pay": {name(chosen): payload}}}).to_string()
+}
+
+fn structure(fields: &[Json]) -> Json {
+    json!({"type": "struct", "fields": fields})
+}
+
+#[test]
+fn no_other_branch_of_a_union_carries_a_hidden_field() {
+    let card = |name| structure(&[json!({"field": name, "type": "string"})]);
+    let string = json!({"type": "string"});
+    let branches = [card("pan"), string.clone(), json!({"type": "map", "keys": string, "values": string})];
+    let (mut masking, secret) = (pipe(&[("mask", "pay.pan")]), json!({"pan": "SECRET"}));
+    assert!(!value(&mut masking, &with_union(&branches, 0, &secret)).contains("SECRET"));
+    assert!(value(&mut masking, &with_union(&branches, 1, &json!("cash"))).contains("cash"));
+    let in_string = with_union(&branches, 1, &secret.to_string().into());
+    assert!(is_bad(pass(&mut masking, "", &in_string), "inside a string"));
+    assert!(is_bad(pass(&mut masking, "", &with_union(&branches, 2, &secret)), "inside a map"));
+
+    let spelled = with_union(&[card("pan"), card("PAN")], 1, &json!({"PAN": "SECRET"}));
+    assert!(is_unsafe(pass(&mut masking, "", &spelled), "misses the field pay.PAN"));
+    assert!(!value(&mut pipe(&[("mask", "pay.pan,pay.PAN")]), &spelled).contains("SECRET"));
+}
+
+#[test]
+fn an_optional_path_is_searched_only_below_its_last_step_that_exists() {
+    let inner = |name, field| json!({"field": name, "type": "struct", "optional": true, "fields": [field]});
+    let string = |name| json!({"field": name, "type": "string"});
+    let schema =
+        structure(&[inner("customer", string("name")), inner("shop", inner("office", string("phone")))]);
+    let record = json!({"schema": schema, "payload": {}}).to_string();
+    assert!(pass(&mut pipe(&[("mask", "customer.phone?")]), "", &record).is_ok());
+    for path in ["shop.phone?", "store.office.phone?"] {
+        assert!(is_unsafe(pass(&mut pipe(&[("mask", path)]), "", &record), "shop.office.phone"), "{path}");
+    }
+}
+
+#[test]
+fn many_names_of_headers_do_not_end_their_check() {
+    let (row, mut masking) = (r#"{"email":"a@b.c"}"#, pipe(&[("mask", "email")]));
+    for number in 0..1000 {
+        assert!(
+            pass_with(&mut masking, "", row, &vec![(number.to_string().into(), Some("x".into()))]).is_ok()
+        );
+    }
+    assert!(masking.take_facts().len() < 300);
+    let shown = pass_with(&mut masking, "", row, &vec![("to".into(), Some("a@b.c".into()))]);
+    assert!(is_unsafe(shown, "the header to shows its value"));
 }
 
 #[test]
@@ -226,6 +284,9 @@ fn a_renamed_column_in_change_events_without_a_schema_stops_the_pipe() {
 fn a_new_field_does_not_copy_an_object_with_a_hidden_one() {
     let mut copying = pipe(&[("set.buyer", "value.customer"), ("mask", "customer.email")]);
     assert!(is_bad(pass(&mut copying, "", r#"{"customer":{"email":"a@b.c"}}"#), "would copy email"));
+    let mut other = pipe(&[("set.seller", "value.shop"), ("mask", "customer.email")]);
+    let output = value(&mut other, r#"{"customer":{"email":"a@b.c"},"shop":{"email":"s"}}"#);
+    assert_eq!(parsed(&Some(output))["seller"], json!({"email": "s"}));
 }
 
 #[test]
@@ -356,6 +417,10 @@ fn invalid_steps_are_rejected_by_name() {
         (&[("truncate", "a")], "PATH:N"),
         (&[("mask", "a"), ("set.a.b", "1")], "another step"),
         (&[("transforms", "r"), ("transforms.r.type", "TimestampRouter")], "cannot route"),
+        (
+            &[("transforms", "d"), ("transforms.d.type", "org.example.DebeziumTransform")],
+            "upsert-mode-enabled",
+        ),
     ] {
         assert!(try_pipe(settings).err().is_some_and(|problem| problem.contains(words)), "{settings:?}");
     }

@@ -125,21 +125,27 @@ def chain(site: Site) -> None:
 
 
 def cycle(site: Site) -> None:
-    """a pipe whose records would return to its input is rejected, and fails if it is created without the check"""
+    """a pipe whose records would return to its input is rejected, and only that pipe fails if it is created without the check"""
     site.send("round", ("1", {"a": "x"}))
     with site.pipe("round"):
         site.settle("round")
         site.milena("pipe", "create", "about", "--from", "round-out", "--to", "round", fails="circle without end")
         site.worker.rest.call("POST", "/connectors", plain.connector("about", "Pipe", {"topics": "round-out", "to": "round"}))
         search("circle without end", site.failure("about"))
+        site.milena("pipe", "restart", "round")
+        site.send("round", ("2", {"a": "y"}))
+        site.settle("round")
         site.milena("pipe", "delete", "about")
-    equal(len(site.read("round")), 1, "the records of the input")
+    equal(len(site.read("round")), 2, "the records of the input")
 
 
 def other_secret(site: Site) -> None:
-    """a pipe does not add hashes with another secret to its output"""
+    """a pipe does not add hashes with another secret to its output, also after a run without a secret"""
     site.send("salted", ("1", {"a": "x"}))
     with site.pipe("salted", "--hash", "a"):
+        site.settle("salted")
+    with site.pipe("salted", "--drop", "a"):
+        site.send("salted", ("2", {"a": "y"}))
         site.settle("salted")
     config = {"topics": "salted", "to": "salted-out", "hash": "a", "hash.secret": secrets.token_hex()}
     site.worker.rest.call("POST", "/connectors", plain.connector("salted", "Pipe", config))

@@ -118,7 +118,7 @@ def unions(site: Site) -> None:
     number = site.registry.call("POST", "/subjects/oneof-value/versions", {"schemaType": "PROTOBUF", "schema": text})["id"]
     site.send_bytes("oneof", b"k", number.to_bytes(5) + bytes.fromhex("00 0a02 3431"))
     for path in ("pan", "pan?", "pay.pan?"):
-        site.create("oneof", "--mask", path, fails="but it has pay_0.pan")
+        site.create("oneof", "--mask", path, fails="misses the field pay_0.pan")
     search(r"cvc\? matches no field", site.create("oneof", "--mask", "pay_0.pan,cvc?", "--dry-run"))
 
 

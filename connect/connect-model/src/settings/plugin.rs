@@ -42,11 +42,6 @@ impl<T> Plugin<T> {
             if name.contains(['"', '\'']) {
                 return Problems::of(key, "this class is not supported: remove the quotes from its name");
             }
-            if simple(name) == "DebeziumTransform" {
-                let reason = "this class is not supported: remove it, because the Iceberg sink reads change events with \
-                              iceberg.tables.upsert-mode-enabled=true";
-                return Problems::of(key, reason);
-            }
             let mut classes = plugins.iter().map(|plugin| plugin.class);
             let with_side = format!("{}$Value", simple(name));
             let near = |name| spelling::nearest(name, classes.clone().map(simple));

@@ -190,6 +190,11 @@ impl Step {
 
 impl<T> Part<T> {
     fn new(alias: &Text, own: &Config, plugins: &[Plugin<T>], common: &[Key]) -> Result<Self, Problems> {
+        if own.get(TYPE.name).is_some_and(|class| class.trim().ends_with(".DebeziumTransform")) {
+            let reason = "this class is not supported: remove it, because the Iceberg sink reads change events with \
+                          iceberg.tables.upsert-mode-enabled=true";
+            return Err(Problems::of(TYPE.name, reason));
+        }
         let plugin = Plugin::find(plugins, own, TYPE.name)?;
         let settings = Settings::read(&[common, plugin.keys, &[VERSION]].concat(), own)?;
         Ok(Self {

@@ -39,8 +39,9 @@ impl Hidden {
         let mut places = BTreeSet::new();
         for name in &self.names {
             let paths = name.paths(|field| schema.field(field).is_some());
-            let found = Vec::from_iter(paths.filter_map(|path| place_of(schema, path)));
-            if found.is_empty() && !is_metadata {
+            let Places { found, has_union, .. } = Places::of(schema, paths.map(Text::as_str));
+            // Only pipes check that no other branch of a union has the field in another form.
+            if (found.is_empty() || has_union) && !is_metadata {
                 return fail(format!(
                     "the schema has no field {}, which the setting {} should hide; correct the name, or limit the \
                      transform to some topics with the predicate TopicNameMatches",
@@ -106,15 +107,40 @@ impl Name {
     }
 }
 
-pub(super) fn place_of(schema: &Schema, path: &str) -> Option<Place> {
-    if schema.kind() == Type::Array {
-        return place_of(schema.items()?, path);
+/// Where a path leads in a schema. It also leads through arrays, and into each branch of a union of JSON Schema.
+#[derive(Default)]
+pub(super) struct Places {
+    pub(super) found: Vec<Place>,
+    /// The strings and maps on the way, whose values could have the field. A property without a type is a string of JSON.
+    pub(super) opaque: Vec<Place>,
+    pub(super) has_union: bool,
+}
+
+impl Places {
+    pub(super) fn of<'a>(schema: &Schema, paths: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut places = Self::default();
+        paths.into_iter().for_each(|path| places.add(schema, path, &[]));
+        places
     }
-    schema.field(path).map(|(at, _)| vec![at]).or_else(|| {
-        let (first, rest) = path.split_once('.')?;
-        let (at, inner) = schema.field(first)?;
-        Some([vec![at], place_of(inner, rest)?].concat())
-    })
+
+    fn add(&mut self, schema: &Schema, path: &str, place: &[usize]) {
+        let below = |at: usize| [place, &[at]].concat();
+        self.found.extend(schema.field(path).map(|(at, _)| below(at)));
+        match (schema.kind(), schema.items(), first_step(path)) {
+            (Type::Array, Some(items), _) => self.add(items, path, place),
+            (Type::String | Type::Map, ..) => self.opaque.push(place.into()),
+            _ if schema.is_json_union() => {
+                self.has_union = true;
+                for (at, branch) in schema.fields().iter().enumerate() {
+                    self.add(branch.schema(), path, &below(at));
+                }
+            }
+            (.., Some((first, rest))) if let Some((at, inner)) = schema.field(first) => {
+                self.add(inner, rest, &below(at));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Calls `hide` with the values of each struct that has the field at `place`, and with the position of the field.

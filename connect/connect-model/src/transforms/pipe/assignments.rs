@@ -14,8 +14,8 @@ use crate::{Data, DataError, Decimal, Field, Logical, Map, Schema, SchemaCache, 
 
 pub(super) struct Assignments {
     formulas: Vec<(String, Formula)>,
-    /// The names of the fields that a later step hides.
-    hidden: Vec<String>,
+    /// For each formula: the names of the fields that it can copy with an object, and that a later step hides.
+    hidden: Vec<Vec<String>>,
     plans: SchemaCache<Plan>,
 }
 
@@ -26,7 +26,7 @@ struct Plan {
 }
 
 impl Assignments {
-    pub(super) fn new(formulas: Vec<(String, Formula)>, hidden: Vec<String>) -> Self {
+    pub(super) fn new(formulas: Vec<(String, Formula)>, hidden: Vec<Vec<String>>) -> Self {
         Self { formulas, hidden, plans: SchemaCache::default() }
     }
 
@@ -59,11 +59,9 @@ impl Assignments {
         let steps =
             rows.iter().flat_map(|row| self.formulas.iter().map(move |(path, _)| (row, path))).zip(results);
         let (Some(schema), Value::Struct(values)) = (&mut data.schema, &mut data.value) else {
-            for ((row, path), result) in steps {
+            for (((row, path), result), hidden) in steps.zip(self.hidden.iter().cycle()) {
                 let value = result.map(schemaless).transpose()?.unwrap_or_default();
-                if let Some(name) =
-                    self.hidden.iter().find_map(|name| spelling::below(&value, name, &|_| false))
-                {
+                if let Some(name) = hidden.iter().find_map(|name| spelling::below(&value, name, &|_| false)) {
                     return fail(format!("set.{path} would copy {name:.200}, which the pipe hides"));
                 }
                 set_in_map(&mut data.value, row.iter().copied().chain(path.split('.')), value)

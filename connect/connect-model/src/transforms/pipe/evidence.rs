@@ -16,7 +16,6 @@ pub(super) struct Evidence {
     /// A record has had the field.
     pub(super) is_found: bool,
     pub(super) key: Exposure,
-    /// By name. Names beyond [`HEADERS_MAX`] share the empty one.
     pub(super) headers: BTreeMap<Bytes, Exposure>,
     /// The paths of all fields in the schemas that have the field, and of those that the pipe sets.
     companions: BTreeSet<String>,
@@ -51,13 +50,20 @@ impl Exposure {
 }
 
 impl Evidence {
-    /// The name under which the evidence about a header is kept.
-    pub(super) fn header_name<'a>(&self, name: &'a [u8]) -> &'a [u8] {
-        if self.headers.len() < HEADERS_MAX || self.headers.contains_key(name) { name } else { b"" }
+    /// As [`Exposure::weigh`]. Beyond [`HEADERS_MAX`] names, it keeps only those that show the value.
+    pub(super) fn weigh_header(&mut self, name: &[u8], found: &[Part<'_>], values: &[Part<'_>]) -> bool {
+        if let Some(exposure) = self.headers.get_mut(name) {
+            return exposure.weigh(found, values);
+        }
+        let mut exposure = Exposure::Unknown;
+        let is_apart = exposure.weigh(found, values);
+        let is_kept = self.headers.len() < HEADERS_MAX || exposure == Exposure::Shown;
+        self.headers.extend(is_kept.then(|| (Bytes::copy_from_slice(name), exposure)));
+        is_apart && is_kept
     }
 
     pub(super) fn is_apart_from_header(&self, name: &[u8]) -> bool {
-        self.headers.get(self.header_name(name)) == Some(&Exposure::Apart)
+        self.headers.get(name) == Some(&Exposure::Apart)
     }
 
     /// The key or the header that has had the field's value in each record.

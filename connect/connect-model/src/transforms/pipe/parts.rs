@@ -4,7 +4,6 @@ use cel_filter::{Computed, Formula, Node, View};
 
 use super::Input;
 use crate::error::Outcome;
-use crate::transforms::hidden::Place;
 use crate::{Data, DataError, Field, Schema, Type, Value};
 
 /// The fields of a change event that hold a row.
@@ -152,25 +151,6 @@ impl<'a> Scope<'a> {
             headers: &self.headers,
         };
         formula.evaluate(&record, [self.key, row]).map_err(|error| DataError::new(error.to_string()))
-    }
-}
-
-/// The places of the field at a path, which also leads through arrays, and into each branch of a union of JSON Schema.
-pub(super) fn places(schema: &Schema, path: &str) -> Vec<Place> {
-    let below =
-        |at: usize, inner, rest| places(inner, rest).into_iter().map(move |place| [vec![at], place].concat());
-    let fields = schema.fields().iter().map(Field::schema);
-    match (schema.items(), schema.field(path), path.split_once('.')) {
-        (Some(items), ..) if schema.kind() == Type::Array => places(items, path),
-        // A map can have the field, too.
-        _ if schema.is_json_union() && fields.clone().all(|branch| branch.kind() != Type::Map) => {
-            fields.enumerate().flat_map(|(at, branch)| below(at, branch, path)).collect()
-        }
-        (_, Some((at, _)), _) => vec![vec![at]],
-        (_, None, Some((first, rest))) => {
-            schema.field(first).into_iter().flat_map(|(at, inner)| below(at, inner, rest)).collect()
-        }
-        _ => Vec::new(),
     }
 }
 

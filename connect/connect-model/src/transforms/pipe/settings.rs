@@ -90,7 +90,7 @@ impl Pipe {
             Some("hash") => Keys::Hash(hash(settings)?),
             _ => Keys::Check,
         };
-        let hidden = rules.iter().map(|rule| rule.name().to_owned()).collect();
+        let hidden = assigned.iter().map(|(_, formula)| hidden_in(formula, &rules)).collect();
         Ok(Self {
             unread: read.iter().filter(|path| !path.is_empty()).map(|path| path.join(".")).collect(),
             filter,
@@ -107,6 +107,15 @@ impl Pipe {
             formats: Formats::new(wanted)?,
         })
     }
+}
+
+/// The names of the hidden fields in the objects that a formula reads.
+fn hidden_in(formula: &Formula, rules: &[Rule]) -> Vec<String> {
+    let read = [Root::Key, Root::Value].map(|root| formula.paths(root)).concat();
+    let read = Vec::from_iter(read.iter().map(|path| path.join(".")));
+    let is_read = |path: &str| read.iter().any(|outer| is_within(path, outer));
+    let found = rules.iter().filter(|rule| is_read(rule.path()) || is_read(rule.column()));
+    found.map(|rule| rule.name().to_owned()).collect()
 }
 
 fn rules(settings: &Settings) -> Result<Vec<Rule>, Problems> {

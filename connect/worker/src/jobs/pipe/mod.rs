@@ -76,11 +76,12 @@ async fn open<'a>(
     let (Running { worker, handle, .. }, clients) = (task, &task.definition.clients);
     let PipeSettings { from, to, .. } = settings;
     task.check_writable(to).await?;
-    cycle::check(worker, &handle.job.connector, settings)?;
+    worker.statuses.sync().await?;
+    let passed = cycle::check(worker, &handle.job.connector, settings)?;
+    worker.remember(&handle.job, vec![passed]).await?;
     let input = InputTopic::describe(clients, from).await?;
     let input = input.ok_or_else(|| Fault::temporary(format!("the topic {from} does not exist yet")))?;
     let mut passage = Passage::new(settings, &input, worker.settings.registry.clone())?;
-    worker.statuses.sync().await?;
     passage.steps.recall(&|id| worker.knows(&handle.job, id));
     if passage.steps.is_unsure() {
         passage.survey(&sample::read(clients, from).await?).await?;

@@ -103,7 +103,11 @@ impl<'a> Positions<'a> {
                         "set the earlier hash.secret, or delete that topic to copy all records again",
                     ));
                 }
-                Some(it) => self.continuity.place(partition, it.offset),
+                Some(it) => {
+                    // The output keeps its hashes while the pipe runs without a secret.
+                    self.secret_mark = self.secret_mark.take().or((!mark.is_empty()).then(|| mark.into()));
+                    self.continuity.place(partition, it.offset);
+                }
                 None if has_copied => return Err(unsure("the pipe's offset has expired or was deleted")),
                 None => {}
             }

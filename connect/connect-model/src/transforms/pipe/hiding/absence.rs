@@ -1,4 +1,4 @@
-//! Whether a JSON record without a field to hide really does not have it.
+//! Whether a record without a field to hide really does not have it.
 
 use bytes::Bytes;
 use cel_filter::Root;
@@ -30,6 +30,21 @@ pub(super) fn check(
         Ok(()) => format!("no record has the field {}", rule.path()),
     };
     Err(Stop::Unsafe { cause, remedy: UNMATCHED })
+}
+
+/// Fails if a string or a map on the way to the field could contain it.
+pub(super) fn check_opaque(rule: &Rule, value: &Value) -> Outcome<()> {
+    let path = rule.path();
+    match value {
+        Value::Array(items) => items.iter().try_for_each(|item| check_opaque(rule, item)),
+        Value::String(text) if text.contains('{') => fail(format!(
+            "{path} cannot be hidden inside a string or a value without a type; hide the whole value"
+        )),
+        Value::Map(map) if !map.is_empty() => {
+            fail(format!("{path} cannot be hidden inside a map; hide the whole map"))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Fails if a record has the field in a form that the path misses: with another spelling, below other fields, or inside a string.

@@ -15,9 +15,9 @@ use super::{Headers, Input, Stop};
 use crate::converters::JsonFormat;
 use crate::error::Outcome;
 use crate::settings::Placeholder;
-use crate::transforms::hidden::{at_path, at_place, has_path};
+use crate::transforms::hidden::{Places, at_path, at_place, has_path};
 use crate::transforms::{Mask, SaltedHash};
-use crate::{Data, DataError, Map, SchemaCache, Text, Value};
+use crate::{Data, DataError, Map, Schema, SchemaCache, Text, Value};
 
 const UNMATCHED: &str =
     "correct the path, which starts inside the value, or end it with ? if the field may be missing";
@@ -88,6 +88,10 @@ impl Rule {
             (Root::Value, false) => &self.paths[..1],
             (Root::Value, true) => &self.paths[usize::from(self.path() != self.column())..3],
         }
+    }
+
+    fn places(&self, root: Root, is_change: bool, schema: &Schema) -> Places {
+        Places::of(schema, self.paths(root, is_change).iter().map(Text::as_str))
     }
 
     fn check_key(&self, root: Root) -> Result<(), Stop> {
@@ -197,6 +201,11 @@ impl Hiding {
             Data { schema: Some(schema), value: Value::Struct(values) } => {
                 let plan =
                     self.plans[root as usize].get(schema, || plan(&self.rules, root, is_change, schema))?;
+                for (place, rule) in &plan.opaque {
+                    at_place(values, place, &|values, at| {
+                        absence::check_opaque(&self.rules[*rule], &values[at])
+                    })?;
+                }
                 for (place, rule) in &plan.steps {
                     let rule = &self.rules[*rule];
                     at_place(values, place, &|values, at| match &rule.action {

@@ -2,14 +2,13 @@
 
 use std::mem::take;
 
-use bytes::Bytes;
 use cel_filter::{Node, Root};
 
 use super::{Hiding, Keys, Rule};
 use crate::error::Outcome;
 use crate::transforms::pipe::Input;
 use crate::transforms::pipe::evidence::Exposure;
-use crate::transforms::pipe::parts::{Part, places};
+use crate::transforms::pipe::parts::Part;
 use crate::{Data, Text, Value};
 
 const FOUND: &str = "found";
@@ -51,8 +50,7 @@ impl Hiding {
         if let Some(schema) = whole.schema {
             _ = self.observed.get(schema, || {
                 for rule in &mut self.rules {
-                    let paths = rule.paths(Root::Value, whole.is_change());
-                    if paths.iter().any(|path| !places(schema, path).is_empty()) {
+                    if !rule.places(Root::Value, whole.is_change(), schema).found.is_empty() {
                         rule.evidence.add_schema(schema, &self.assigned);
                     }
                 }
@@ -106,10 +104,8 @@ impl Hiding {
         for repeated in headers.chunk_by(|one, other| one.0 == other.0) {
             let values = Vec::from_iter(repeated.iter().map(|(_, value)| Value::from(value.clone())));
             let parts = Vec::from_iter(values.iter().map(|value| Part { schema: None, value }));
-            let name = evidence.header_name(&repeated[0].0);
-            let exposure = evidence.headers.entry(Bytes::copy_from_slice(name)).or_default();
-            if *exposure != Exposure::Apart && exposure.weigh(&found, &parts) {
-                learn(&apart_from(name));
+            if evidence.weigh_header(&repeated[0].0, &found, &parts) {
+                learn(&apart_from(&repeated[0].0));
             }
         }
     }

@@ -4,8 +4,8 @@ use cel_filter::Root;
 
 use super::{Action, Rule, UNMATCHED, outer_paths};
 use crate::error::Outcome;
-use crate::transforms::hidden::{Place, without};
-use crate::transforms::pipe::parts::{ROWS, paths, places, replaced};
+use crate::transforms::hidden::{Place, Places, without};
+use crate::transforms::pipe::parts::{ROWS, paths, replaced};
 use crate::transforms::pipe::{Stop, is_within};
 use crate::transforms::{Mask, spelling};
 use crate::{Field, Schema, Type};
@@ -14,16 +14,22 @@ pub(super) struct Plan {
     pub(super) schema: Schema,
     /// Each with the index of its rule.
     pub(super) steps: Vec<(Place, usize)>,
+    /// The same for [`Places::opaque`], in branches of unions that are not records.
+    pub(super) opaque: Vec<(Place, usize)>,
 }
 
 pub(super) fn plan(rules: &[Rule], root: Root, is_change: bool, input: &Schema) -> Result<Plan, Stop> {
     let (mut schema, mut steps, mut drops) = (input.clone(), Vec::new(), Vec::new());
+    let mut opaque = Vec::new();
     for (index, rule) in rules.iter().enumerate() {
-        let places = Vec::from_iter(rule.paths(root, is_change).iter().flat_map(|path| places(input, path)));
-        if places.is_empty() && root == Root::Value {
+        let places = rule.places(root, is_change, input);
+        if root == Root::Value && places.found.is_empty() {
             check_missing(rules, rule, is_change, input)?;
+        } else if root == Root::Value && places.has_union {
+            check_spellings(rules, rule, is_change, input)?;
+            opaque.extend(places.opaque.into_iter().map(|place| (place, index)));
         }
-        for place in places {
+        for place in places.found {
             rule.check_key(root)?;
             match &rule.action {
                 Action::Drop => drops.push((place, index)),
@@ -46,7 +52,10 @@ pub(super) fn plan(rules: &[Rule], root: Root, is_change: bool, input: &Schema) 
     drops.sort_by(|left, right| right.0.cmp(&left.0));
     drops.dedup_by(|left, right| left.0 == right.0);
     let schema = drops.iter().try_fold(schema, |rest, (place, _)| without(&rest, place))?;
-    Ok(Plan { schema: if schema == *input { input.clone() } else { schema }, steps: [steps, drops].concat() })
+    // What a rule hides as a whole needs no check.
+    let steps = [steps, drops].concat();
+    opaque.retain(|(place, _)| !steps.iter().any(|(outer, _)| place.starts_with(outer)));
+    Ok(Plan { schema: if schema == *input { input.clone() } else { schema }, steps, opaque })
 }
 
 /// Whether it is or has strings or bytes such as enums, UUIDs and timestamps, which a mask would make invalid.
@@ -68,12 +77,13 @@ fn without_meaning(old: &Schema) -> Outcome<Schema> {
 /// Fails unless the field may be missing from a schema.
 fn check_missing(rules: &[Rule], rule: &Rule, is_change: bool, schema: &Schema) -> Result<(), Stop> {
     for outer in outer_paths(rule.paths(Root::Value, is_change)) {
-        let Some(place) = places(schema, outer).pop() else { continue };
-        let inner = elements(schema_at(schema, &place));
-        if inner.kind() != Type::Struct
-            || inner.is_json_union()
-            || inner.name().is_some_and(|it| it.starts_with("io.confluent.connect."))
-        {
+        let is_plain = |place: &Place| {
+            let inner = elements(schema_at(schema, place));
+            inner.kind() == Type::Struct
+                && !inner.is_json_union()
+                && !inner.name().is_some_and(|it| it.starts_with("io.confluent.connect."))
+        };
+        if !Places::of(schema, [outer]).found.iter().all(is_plain) {
             let cause = format!("{} cannot be hidden, because {outer} is not a plain record", rule.path());
             return Err(Stop::Unsafe {
                 cause,
@@ -81,22 +91,32 @@ fn check_missing(rules: &[Rule], rule: &Rule, is_change: bool, schema: &Schema) 
             });
         }
     }
-    let in_row = if is_change { Rule::column } else { Rule::path };
-    let wanted = if rule.evidence.is_found { in_row(rule) } else { rule.name() };
-    let is_hidden = |path: &str| rules.iter().any(|rule| is_within(path, in_row(rule)));
-    let all = paths(schema);
-    let mut others = all.iter().filter_map(|path| match is_change {
-        true => ROWS.iter().find_map(|row| path.strip_prefix(row)?.strip_prefix('.')),
-        false => Some(path.as_str()),
-    });
-    if let Some(other) = others.find(|path| spelling::ends_like(path, wanted) && !is_hidden(path)) {
-        let cause = format!("the schema has no field {}, but it has {other:.200}", rule.path());
-        return Err(Stop::Unsafe { cause, remedy: "hide that field" });
-    }
+    check_spellings(rules, rule, is_change, schema)?;
     if rule.is_optional || rule.evidence.excuses(schema) {
         return Ok(());
     }
     Err(Stop::Unsafe { cause: format!("the schema has no field {}", rule.path()), remedy: UNMATCHED })
+}
+
+/// Fails if the schema has the field in another spelling, or below other fields.
+fn check_spellings(rules: &[Rule], rule: &Rule, is_change: bool, schema: &Schema) -> Result<(), Stop> {
+    let in_row = if is_change { Rule::column } else { Rule::path };
+    let (wanted, all) = (in_row(rule), paths(schema));
+    let others = Vec::from_iter(all.iter().filter_map(|path| match is_change {
+        true => ROWS.iter().find_map(|row| path.strip_prefix(row)?.strip_prefix('.')),
+        false => Some(path.as_str()),
+    }));
+    // A path that has never matched can be wrong after its last step that exists.
+    let outer = others.iter().filter(|it| is_within(wanted, it)).max_by_key(|it| it.len()).unwrap_or(&"");
+    let is_like = |path: &str| {
+        spelling::ends_like(path, wanted)
+            || !rule.evidence.is_found && is_within(path, outer) && spelling::ends_like(path, rule.name())
+    };
+    let is_hidden = |path: &str| rules.iter().any(|rule| is_within(path, in_row(rule)));
+    others.iter().find(|path| is_like(path) && !is_hidden(path)).map_or(Ok(()), |other| {
+        let cause = format!("the path {} misses the field {other:.200} of the schema", rule.path());
+        Err(Stop::Unsafe { cause, remedy: "hide that field" })
+    })
 }
 
 fn schema_at<'a>(schema: &'a Schema, place: &[usize]) -> &'a Schema {
