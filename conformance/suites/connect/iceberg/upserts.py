@@ -97,10 +97,17 @@ def routes(house: House) -> None:
     with case("a primary key with a further column fails the task, until the settings name it"):
         rows = [{"id": 1, "tenant": tenant} for tenant in (1, 2)]
         mirror.send([(1, event("c", rows[0])), (rows[1], event("c", rows[1]))])
-        house.fails("rekeyed", "rekeyed", house.sink("rekeyed") | UPSERTS, "other fields than the table's identifier fields")
+        for config in ({"errors.tolerance": "all"}, ID_COLUMNS):
+            house.fails("rekeyed", "rekeyed", house.sink("rekeyed") | UPSERTS | config, "other fields than the table's key columns")
         with mirror.running({"iceberg.tables.default-id-columns": "id,tenant"}):
             mirror.arrive()
         equal(sorted(house.rows("rekeyed"), key=lambda it: it["tenant"]), rows, "the rows")
+
+    mirror = Mirror(house, "fraction")
+    with case("a later record with a fraction in its key does not prevent a new table"):
+        mirror.send(({"id": key}, {"id": key}) for key in (1, 1.5, 2))
+        house.copy("fraction", "fraction", house.sink("fraction") | UPSERTS | {"errors.tolerance": "all"})
+        equal(house.rows("fraction"), [{"id": 1}, {"id": 2}], "the rows")
 
     with case("upserts from two topics into two tables need a route"):
         config = house.sink("one", "other") | UPSERTS | {"name": "crossed", "topics": "one,other"}

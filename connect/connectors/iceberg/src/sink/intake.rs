@@ -113,6 +113,12 @@ impl IcebergSink {
             if draft.base(input).is_some_and(|base| base > origin.offset) {
                 continue;
             }
+            if let Some(columns) = &draft.shape.key {
+                let checked = columns.check_names(Part::of(&record.key), &draft.shape.matching);
+                checked.map_err(|fault| {
+                    fault.about(format_args!("{name}: {} at offset {}", origin.partition, origin.offset))
+                })?;
+            }
             let row = match (sample, &event) {
                 (Some(sample), _) => Some(warehouse.row(draft, sample).await.map_err(about)?),
                 (None, Event::Truncate) => {

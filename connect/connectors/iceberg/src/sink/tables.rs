@@ -1,8 +1,9 @@
 //! Loads, creates and evolves tables as records need them. A record that does not fit the new schema changes nothing.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::iter::once;
 
-use connect_model::{Data, DataError};
+use connect_model::{Data, DataError, Value};
 use connector::{Fault, SinkRecord};
 use iceberg::spec::Schema;
 use serde_json::json;
@@ -68,8 +69,8 @@ impl Warehouse {
             {
                 return Ok(row?);
             }
-            let (last_id, rows) =
-                (draft.table.metadata.last_column_id(), self.rows(&draft.table.name, sample));
+            let last_id = draft.table.metadata.last_column_id();
+            let rows = once(part).chain(self.later_rows(&draft.table.name, sample));
             let Some(wider) = widened(Some(schema), last_id, rows, matching)? else {
                 draft.fitting = part.schema.cloned();
                 return Ok(row?);
@@ -89,14 +90,14 @@ impl Warehouse {
             .into())
     }
 
-    /// The row of a sample, and the later rows for the same table.
-    fn rows<'a>(&self, name: &Name, sample: Sample<'a>) -> impl Iterator<Item = Part<'a>> {
+    /// The rows after that of a sample, for the same table.
+    fn later_rows<'a>(&self, name: &Name, sample: Sample<'a>) -> impl Iterator<Item = Part<'a>> {
         let (rules, values) = (&self.rules, sample.waiting.iter().map(|it| &it.record.value));
         let is_routed = move |value: &&Data| {
             rules.routing.tables_of(value, rules.matching.nulls).is_ok_and(|names| names.contains(name))
         };
         let row = |value| if rules.upserts { Event::of(value).ok()?.row() } else { Some(Part::of(value)) };
-        std::iter::once(sample.row).chain(values.take(SAMPLES_MAX).skip(1).filter(is_routed).filter_map(row))
+        values.take(SAMPLES_MAX).skip(1).filter(is_routed).filter_map(row)
     }
 
     pub(super) fn missing(&self) -> Refusal {
@@ -134,17 +135,18 @@ impl Warehouse {
         if let Some(table) = self.existing(name).await? {
             return Ok(table);
         }
-        let (creation, schema) =
-            (&self.rules.of(name).creation, widened(None, 0, self.rows(name, sample), &self.rules.matching)?);
-        let schema =
-            schema.ok_or_else(|| DataError::new("a new table needs a struct or an object with a value"))?;
-        let mut identifiers = creation.identifiers.clone();
+        let creation = &self.rules.of(name).creation;
+        let identifiers = match &creation.identifiers[..] {
+            [] if self.rules.upserts => key_names(key),
+            listed => listed.to_vec(),
+        };
+        // An identifier cannot be a double, so a later row with a fraction there is a bad record.
+        let later = self.later_rows(name, sample).filter(|row| !has_fraction(*row, &identifiers));
+        let schema = widened(None, 0, once(row).chain(later), &self.rules.matching)?
+            .ok_or_else(|| DataError::new("a new table needs a struct or an object with a value"))?;
         if self.rules.upserts && identifiers.is_empty() {
-            identifiers = key_names(key);
-            if identifiers.is_empty() {
-                let cause = "upserts need key columns, and the record's key is not a struct or an object";
-                return Err(self.no_table(cause.into(), "list them in iceberg.tables.default-id-columns"));
-            }
+            let cause = "upserts need key columns, and the record's key is not a struct or an object";
+            return Err(self.no_table(cause.into(), "list them in iceberg.tables.default-id-columns"));
         }
         let (request, schema) = creation.request(name.table(), &schema, &identifiers).map_err(|reason| {
             let keys = if identifiers == creation.identifiers {
@@ -175,6 +177,15 @@ impl Warehouse {
             .update(table, &requirements, &[add, json!({ "action": "set-current-schema", "schema-id": -1 })])
             .await
     }
+}
+
+fn has_fraction(row: Part<'_>, columns: &[String]) -> bool {
+    let mut cells =
+        columns.iter().filter_map(|path| path.split('.').try_fold(row, |part, name| part.member(name)));
+    cells.any(|cell| match cell.value {
+        Value::Decimal(number) => number.scale() > 0,
+        other => matches!(other, Value::Float64(_)),
+    })
 }
 
 /// A record is bad if the catalog refuses the name or the columns that come from it.

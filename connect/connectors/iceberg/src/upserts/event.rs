@@ -61,7 +61,6 @@ impl<'a> Event<'a> {
         let in_key = || columns.of_fields(key, matching);
         let in_before =
             |before: &Option<Part<'_>>| before.and_then(|it| columns.of_fields(it, matching).ok());
-        columns.check_names(key, matching)?;
         match (self, row) {
             (Self::Plain(after) | Self::Row { after, .. }, Some(row)) => {
                 let hash = columns.of_row(&row.cells)?;

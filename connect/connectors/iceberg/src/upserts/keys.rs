@@ -87,23 +87,26 @@ impl KeyColumns {
         self.of_cells(|column| cell_at(row, &column.in_row))
     }
 
-    /// Fails if the record key has other fields than the table's identifiers, as after a change of a primary key. Different rows would
-    /// then replace each other.
-    pub(super) fn check_names(&self, key: Part<'_>, matching: &Matching) -> Result<(), DataError> {
-        let Some(mut fields) = key.members().filter(|_| !self.is_listed && !key.value.is_null()) else {
-            return Ok(());
-        };
-        let own = self.schema.as_struct().fields();
-        if fields.try_fold(0, |count, (name, _)| matching.find(own, name, 0).map(|_| count + 1))
-            == Some(own.len())
-        {
+    /// Fails if the record key tells rows apart that the key columns do not, as after a change of a primary key. These rows would
+    /// replace each other. It is no bad record, because all later records have such keys.
+    pub(crate) fn check_names(&self, key: Part<'_>, matching: &Matching) -> Result<(), Fault> {
+        let Some(fields) = key.members().filter(|_| !key.value.is_null()) else { return Ok(()) };
+        let (own, mut shared, mut has_other) = (self.schema.as_struct().fields(), 0, false);
+        for (name, _) in fields {
+            match matching.find(own, name, 0) {
+                Some(_) => shared += 1,
+                None => has_other = true,
+            }
+        }
+        // The settings can name other unique columns than those of the key, or further ones.
+        if (shared == own.len() && !has_other) || (self.is_listed && (shared == 0 || !has_other)) {
             return Ok(());
         }
         let names = Vec::from_iter(own.iter().map(|it| it.name.as_str())).join(", ");
-        Err(DataError::new(format!(
-            "the record key has other fields than the table's identifier fields ({names}); list the columns that identify a row in \
-             iceberg.tables.default-id-columns"
-        )))
+        Err(Fault::lasting(
+            format!("the record key has other fields than the table's key columns ({names})"),
+            "list all fields of the key in iceberg.tables.default-id-columns, or remove the others with the transform ReplaceField$Key",
+        ))
     }
 
     /// Fails if a tombstone with the record key would not delete the row with the key `row`, and would not fail either.
