@@ -9,7 +9,7 @@ from harness import scenes
 from harness.nodes.registries import Registry
 from suites.connect.parts import plain
 from suites.connect.sinks.pipe import NODE
-from suites.events.pipes import changes, faults, operating, records, schemas
+from suites.events.pipes import changes, faults, operating, permissions, records, schemas
 from suites.events.pipes.site import WORKER, Site
 
 MILENA_ONLY = "tests Milena's commands, with its registry"
@@ -22,3 +22,4 @@ def run(world: Any) -> None:
             site = Site(node, worker, registry)
             scenes.play([*records.SCENES, *schemas.SCENES, *changes.SCENES, *operating.SCENES], site)
         scenes.play([faults.kills], node, world.amount(40, 4))
+    scenes.play([permissions.least], world)

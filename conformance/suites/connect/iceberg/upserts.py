@@ -98,7 +98,9 @@ def routes(house: House) -> None:
         rows = [{"id": 1, "tenant": tenant} for tenant in (1, 2)]
         mirror.send([(1, event("c", rows[0])), (rows[1], event("c", rows[1]))])
         for config in ({"errors.tolerance": "all"}, ID_COLUMNS):
-            house.fails("rekeyed", "rekeyed", house.sink("rekeyed") | UPSERTS | config, "other fields than the table's key columns")
+            house.fails(
+                "rekeyed", "rekeyed", house.sink("rekeyed") | UPSERTS | config, "other fields than the table's key columns"
+            )
         with mirror.running({"iceberg.tables.default-id-columns": "id,tenant"}):
             mirror.arrive()
         equal(sorted(house.rows("rekeyed"), key=lambda it: it["tenant"]), rows, "the rows")
