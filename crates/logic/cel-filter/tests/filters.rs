@@ -62,6 +62,7 @@ fn the_language_is_cel() {
         r'\n' == '\\n' && '''a'b''' == "a'b" && '\101\x41\u0041' == 'AAA' && size(b'\xffé') == 3
         (1 / 0 == 1 || true) && !(1 / 0 == 1 && false) && (true ? true : 1 / 0)
         2 in [1, 2.0] && 'a' in {'a': 1} && {1: 'x', true: 'y'}[1u] == 'x' && [1] + [2] == [1, 2]
+        'b' in ['a', 'b'] && !('b' in ['a', 'bb']) && !('a' in []) && 'ab' in ['a', 1, 'a' + 'b']
         {'a': 1, 'b': [2]} == {'b': [2.0], 'a': 1}
         [0, 1].exists(n, 1 / n == 1) && ![0, 2].all(n, 2 / n == 2) && [1, 2].exists_one(n, n > 1)
         [1, 2, 3].filter(n, n > 1).map(n, n < 3, [n].map(record, record + n)) == [[4]]
