@@ -105,7 +105,8 @@ impl KeyColumns {
         let names = Vec::from_iter(own.iter().map(|it| it.name.as_str())).join(", ");
         Err(Fault::lasting(
             format!("the record key has other fields than the table's key columns ({names})"),
-            "list all fields of the key in iceberg.tables.default-id-columns, or remove the others with the transform ReplaceField$Key",
+            "list all fields of the key in iceberg.tables.default-id-columns; only if the key columns are unique without the other \
+             fields, remove those with the transform ReplaceField$Key",
         ))
     }
 
