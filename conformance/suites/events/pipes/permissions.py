@@ -3,7 +3,7 @@
 import base64
 from typing import Any
 
-from harness.checks import equal, search
+from harness.checks import equal, search, true
 from harness.clients import kcat, wire
 from harness.connect import workers
 from suites.connect.parts import page, plain, secured
@@ -32,3 +32,4 @@ def least(world: Any) -> None:
             equal(plain.values(node, "copy-orders", 1), ['{"pin":"****"}'], "the copies")
             worker.rest.call("POST", "/connectors", pipe("salaries"))
             search("(?i)authoriz|permission", worker.rest.await_trace("salaries", "FAILED"))
+            true("copy-salaries" not in plain.milena(node, "topic", "list"), "the failed pipe has created its output")
